@@ -41,7 +41,7 @@ func TestAdministrationFromTheShell(t *testing.T) {
 		{2, "only 1 replicas", "topic alter scratch --set min.insync.replicas=2"},
 		{2, "is unreplicated and cannot move", "partition reassign scratch 0 --to 2"},
 		{0, "retention.ms=1d segment.bytes=1MiB", "topic alter orders --set retention.ms=1d --set segment.bytes=1MiB"},
-		{0, "has the cluster's defaults", "topic alter orders --unset retention.ms --unset segment.bytes"},
+		{0, "has retention.ms=forever", "topic alter orders --unset retention.ms --unset segment.bytes"},
 		{2, "use --set KEY=VALUE or --unset KEY", "topic alter orders"},
 		{2, "the keys are cleanup.policy", "topic alter orders --unset colour"},
 		{0, "topic orders has 3 partitions", "topic add-partitions orders 3"},

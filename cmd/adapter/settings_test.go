@@ -153,8 +153,12 @@ func TestSettingsComeBackAsGiven(t *testing.T) {
 				args = append(args, "--set", info.Name+"="+value)
 			}
 		}
+		// Without retention.ms, a topic of adapter keeps its records for ever, which is not Kafka's default.
+		const retention = "retention.ms"
+		forever := false
 		if rapid.Bool().Draw(r, "create with adapter") {
 			d.run(args...)
+			forever = configs[retention] == nil
 		} else if made, err := d.kafka.CreateTopic(t.Context(), 1, 1, configs, topic); err != nil {
 			t.Fatalf("%+v, %v", made, err)
 		} else {
@@ -165,6 +169,9 @@ func TestSettingsComeBackAsGiven(t *testing.T) {
 			}
 		}
 		check := func(after string) {
+			if forever {
+				want[retention] = "-1"
+			}
 			for door, found := range d.own(topic) {
 				if !maps.Equal(found, want) {
 					t.Fatalf("after %s, %s shows the settings\n%v, want\n%v", after, door, found, want)
@@ -175,7 +182,11 @@ func TestSettingsComeBackAsGiven(t *testing.T) {
 		for range 3 {
 			info := &metadata.Infos()[rapid.IntRange(0, len(metadata.Infos())-1).Draw(r, "setting")]
 			door := rapid.SampledFrom([]string{"Kafka", "adapter", "gRPC"}).Draw(r, "door")
-			if rapid.IntRange(0, 3).Draw(r, "unset") == 0 {
+			unset := rapid.IntRange(0, 3).Draw(r, "unset") == 0
+			if info.Name == retention {
+				forever = unset && door == "adapter"
+			}
+			if unset {
 				d.unset(door, topic, info.Name)
 				delete(want, info.Name)
 				check("unsetting " + info.Name + " through " + door)

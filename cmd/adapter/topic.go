@@ -130,8 +130,7 @@ func topicListCommand() *cobra.Command {
 		})
 }
 
-// ownSettings formats the settings that were set for the topic itself. It omits those that come from
-// the cluster's defaults.
+// ownSettings formats the topic's own settings (see metadata.Described).
 func ownSettings(t *adapter.TopicInfo) string {
 	var pairs []string
 	for _, name := range t.Set {

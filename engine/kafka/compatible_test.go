@@ -77,6 +77,47 @@ func TestATopicThatIsNamedTwiceIsNotCreated(t *testing.T) {
 	}
 }
 
+// TestAmbiguousRequestsChangeNothing names topics and settings twice, and gives empty assignments.
+func TestAmbiguousRequestsChangeNothing(t *testing.T) {
+	n := newMetadataNode(t)
+	before := n.state
+	deleted := ask[*kmsg.DeleteTopicsResponse](t, n, &kmsg.DeleteTopicsRequest{TopicNames: []string{"a", "a"}}).Topics
+	grow := func(topics ...kmsg.CreatePartitionsRequestTopic) []kmsg.CreatePartitionsResponseTopic {
+		return ask[*kmsg.CreatePartitionsResponse](t, n, &kmsg.CreatePartitionsRequest{Topics: topics}).Topics
+	}
+	more := kmsg.CreatePartitionsRequestTopic{Topic: "a", Count: 4}
+	grown := grow(more, more)
+	if len(deleted) != 1 || len(grown) != 1 {
+		t.Errorf("a topic is answered %d and %d times", len(deleted), len(grown))
+	}
+	more.Assignment = []kmsg.CreatePartitionsRequestTopicAssignment{}
+	create := creation("new")
+	create.Topics[0].NumPartitions, create.Topics[0].ReplicationFactor = -1, -1
+	create.Topics[0].ReplicaAssignment = make([]kmsg.CreateTopicsRequestTopicReplicaAssignment, 1)
+	twice := removal("a", "retention.ms")
+	twice.Resources = append(twice.Resources, twice.Resources[0])
+	alter := func(r kmsg.Request) int16 {
+		return ask[*kmsg.IncrementalAlterConfigsResponse](t, n, r).Resources[0].ErrorCode
+	}
+	for what, code := range map[string][2]int16{
+		"deleted twice":   {deleted[0].ErrorCode, metadata.InvalidRequest},
+		"grown twice":     {grown[0].ErrorCode, metadata.InvalidRequest},
+		"altered twice":   {alter(twice), metadata.InvalidRequest},
+		"a setting twice": {alter(removal("a", "retention.ms", "retention.ms")), metadata.InvalidRequest},
+		"no assignment":   {grow(more)[0].ErrorCode, metadata.InvalidReplicaAssignment},
+		"no nodes": {
+			ask[*kmsg.CreateTopicsResponse](t, n, create).Topics[0].ErrorCode, metadata.InvalidReplicaAssignment,
+		},
+	} {
+		if code[0] != code[1] {
+			t.Errorf("%s: error %d, want %d", what, code[0], code[1])
+		}
+	}
+	if n.state != before {
+		t.Error("the metadata has changed")
+	}
+}
+
 // TestInvalidNamesAreReportedAsSuch asks for topics with invalid names. If the error only said that
 // such a topic is unknown, a producer would wait a minute for its creation.
 func TestInvalidNamesAreReportedAsSuch(t *testing.T) {
@@ -127,16 +168,20 @@ func TestEverybodyMayDoEverything(t *testing.T) {
 
 // TestRetentionReturnsToAWeek removes retention.ms from a topic, by each of the two requests that
 // change settings. The topic must then get Kafka's default of a week. A topic that never had the
-// setting keeps its records for ever. It must not get the default when other settings are changed.
+// setting keeps its records for ever. It gets the default only if a request names the setting.
 func TestRetentionReturnsToAWeek(t *testing.T) {
 	for _, replace := range []bool{true, false} {
 		n := newMetadataNode(t) // this node has a topic "a" without settings
 		ask[*kmsg.CreateTopicsResponse](t, n, creation("new"))
 		n.do(t, metadata.AlterTopic{Name: "new", Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: 5}}})
+		ofA := int64(metadata.KafkasRetentionMs)
+		if replace {
+			ofA = 0
+		}
 		for _, c := range []struct {
 			topic string
 			want  int64
-		}{{"a", 0}, {"new", 7 * 24 * 60 * 60 * 1000}} {
+		}{{"a", ofA}, {"new", metadata.KafkasRetentionMs}} {
 			var r kmsg.Request
 			if replace {
 				all := kmsg.NewPtrAlterConfigsRequest()

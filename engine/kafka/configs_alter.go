@@ -17,39 +17,70 @@ func (s *Server) alterConfigs(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.AlterConfigsRequest)
 	out := request.ResponseKind().(*kmsg.AlterConfigsResponse)
 	out.Resources = make([]kmsg.AlterConfigsResponseResource, len(request.Resources))
-	one := countdown(len(request.Resources), func() { done(out) })
+	list := make([]settingsEdit, len(request.Resources))
 	for i := range request.Resources {
 		in, resource := &request.Resources[i], &out.Resources[i]
 		*resource = kmsg.NewAlterConfigsResponseResource()
 		resource.ResourceType, resource.ResourceName = in.ResourceType, in.ResourceName
-		changes := make([]change, 0, len(in.Configs))
+		list[i].configResource = configResource{in.ResourceType, in.ResourceName}
 		for _, c := range in.Configs {
-			changes = append(changes, change{c.Name, kmsg.IncrementalAlterConfigOpSet, c.Value})
+			list[i].changes = append(list[i].changes, change{c.Name, kmsg.IncrementalAlterConfigOpSet, c.Value})
 		}
-		s.alter(in.ResourceType, in.ResourceName, changes, true, request.ValidateOnly, func(code int16, message string) {
-			resource.ErrorCode, resource.ErrorMessage = code, text(message)
-			one()
-		})
+		list[i].answer = func(code int16, why string) { resource.ErrorCode, resource.ErrorMessage = code, text(why) }
 	}
+	s.alterEach(list, true, request.ValidateOnly, func() { done(out) })
 }
 
 func (s *Server) incrementalAlterConfigs(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.IncrementalAlterConfigsRequest)
 	out := request.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
 	out.Resources = make([]kmsg.IncrementalAlterConfigsResponseResource, len(request.Resources))
-	one := countdown(len(request.Resources), func() { done(out) })
+	list := make([]settingsEdit, len(request.Resources))
 	for i := range request.Resources {
 		in, resource := &request.Resources[i], &out.Resources[i]
 		*resource = kmsg.NewIncrementalAlterConfigsResponseResource()
 		resource.ResourceType, resource.ResourceName = in.ResourceType, in.ResourceName
-		changes := make([]change, 0, len(in.Configs))
+		list[i].configResource = configResource{in.ResourceType, in.ResourceName}
 		for _, c := range in.Configs {
-			changes = append(changes, change{c.Name, c.Op, c.Value})
+			list[i].changes = append(list[i].changes, change{c.Name, c.Op, c.Value})
 		}
-		s.alter(in.ResourceType, in.ResourceName, changes, false, request.ValidateOnly, func(code int16, message string) {
-			resource.ErrorCode, resource.ErrorMessage = code, text(message)
+		list[i].answer = func(code int16, why string) { resource.ErrorCode, resource.ErrorMessage = code, text(why) }
+	}
+	s.alterEach(list, false, request.ValidateOnly, func() { done(out) })
+}
+
+// configResource is a topic or a node, as a request about settings names it.
+type configResource struct {
+	kind kmsg.ConfigResourceType
+	name string
+}
+
+// settingsEdit is what a request wants to do with the settings of one topic or node.
+type settingsEdit struct {
+	configResource
+	changes []change
+	answer  func(code int16, message string)
+}
+
+// alterEach carries out the edits of a request (see alter). As in Kafka, it refuses those that name the same
+// resource, or one setting twice.
+func (s *Server) alterEach(list []settingsEdit, all, onlyCheck bool, done func()) {
+	_, twice := distinct(list, func(a *settingsEdit) configResource { return a.configResource })
+	one := countdown(len(list), done)
+	for _, a := range list {
+		answer := func(code int16, message string) {
+			a.answer(code, message)
 			one()
-		})
+		}
+		settings, _ := distinct(a.changes, func(c *change) string { return c.name })
+		switch {
+		case twice[a.configResource]:
+			answer(metadata.InvalidRequest, namedTwice(a.name).Text)
+		case len(settings) < len(a.changes):
+			answer(metadata.InvalidRequest, namedTwice("a setting").Text)
+		default:
+			s.alter(a.kind, a.name, a.changes, all, onlyCheck, answer)
+		}
 	}
 }
 
@@ -147,9 +178,10 @@ func settingsChange(state *metadata.State, t *metadata.Topic, changes []change, 
 		_, has := t.Configs.Get(d.Key)
 		switch {
 		case !removed[d.Name]:
-		case d.Key == metadata.RetentionMs && has:
+		case d.Key == metadata.RetentionMs && (has || !all):
 			// Without the setting, the topic would keep its records for ever. That would fill the disks of
-			// people who expect Kafka's default.
+			// people who expect Kafka's default. But a topic that never had the setting must not lose records
+			// because of a request that does not name it.
 			c.Set = withKafkasRetention(c.Set)
 		case d.Key != 0:
 			c.Unset = append(c.Unset, d.Key)

@@ -18,7 +18,7 @@ const usual = -1
 func (s *Server) createTopics(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.CreateTopicsRequest)
 	out := request.ResponseKind().(*kmsg.CreateTopicsResponse)
-	topics, twice := distinct(request.Topics)
+	topics, twice := distinct(request.Topics, func(t *kmsg.CreateTopicsRequestTopic) string { return t.Topic })
 	timeout := milliseconds(request.TimeoutMillis)
 	s.newest(timeout, func(state *metadata.State, bad *metadata.Error) {
 		out.Topics = make([]kmsg.CreateTopicsResponseTopic, len(topics))
@@ -55,16 +55,16 @@ func (s *Server) createTopics(r *Request, done func(kmsg.Response)) {
 	})
 }
 
-// distinct returns the first topic with each name, and the names that appear more than once.
-func distinct(topics []kmsg.CreateTopicsRequestTopic) (first []*kmsg.CreateTopicsRequestTopic, twice map[string]bool) {
-	twice = map[string]bool{}
-	for i := range topics {
-		if _, named := twice[topics[i].Topic]; named {
-			twice[topics[i].Topic] = true
-			continue
+// distinct returns the first element with each key, and the keys that appear more than once.
+func distinct[T any, K comparable](all []T, keyOf func(*T) K) (first []*T, twice map[K]bool) {
+	twice = map[K]bool{}
+	for i := range all {
+		key := keyOf(&all[i])
+		_, seen := twice[key]
+		twice[key] = seen
+		if !seen {
+			first = append(first, &all[i])
 		}
-		twice[topics[i].Topic] = false
-		first = append(first, &topics[i])
 	}
 	return first, twice
 }
@@ -126,6 +126,9 @@ func placement(in []kmsg.CreateTopicsRequestTopicReplicaAssignment) ([][]env.Nod
 		if int(in[i].Partition) != i {
 			return nil, &metadata.Error{Code: metadata.InvalidReplicaAssignment, Text: "the partitions must be numbered from 0 on, without a gap"}
 		}
+		if len(in[i].Replicas) == 0 {
+			return nil, &metadata.Error{Code: metadata.InvalidReplicaAssignment, Text: "a partition has no nodes"}
+		}
 		out[i] = nodes(in[i].Replicas)
 	}
 	return out, nil
@@ -156,16 +159,21 @@ func (s *Server) deleteTopics(r *Request, done func(kmsg.Response)) {
 	for _, name := range request.TopicNames {
 		request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{Topic: &name})
 	}
+	topics, twice := distinct(request.Topics, deletedTopicOf)
 	timeout := milliseconds(request.TimeoutMillis)
 	s.newest(timeout, func(state *metadata.State, bad *metadata.Error) {
-		out.Topics = make([]kmsg.DeleteTopicsResponseTopic, len(request.Topics))
-		one := countdown(len(request.Topics), func() { done(out) })
-		for i := range request.Topics {
-			in, topic := &request.Topics[i], &out.Topics[i]
+		out.Topics = make([]kmsg.DeleteTopicsResponseTopic, len(topics))
+		one := countdown(len(topics), func() { done(out) })
+		for i, in := range topics {
+			topic := &out.Topics[i]
 			*topic = kmsg.NewDeleteTopicsResponseTopic()
 			topic.Topic, topic.TopicID = in.Topic, in.TopicID
 			command, refusal := metadata.DeleteTopic{}, bad
-			if bad == nil {
+			switch {
+			case bad != nil:
+			case twice[deletedTopicOf(in)]:
+				refusal = namedTwice(cmp.Or(value(in.Topic), "the id of a topic"))
+			default:
 				command, refusal = s.named(state, in)
 			}
 			if refusal != nil {
@@ -180,6 +188,16 @@ func (s *Server) deleteTopics(r *Request, done func(kmsg.Response)) {
 			})
 		}
 	})
+}
+
+// deletedTopic is how a request names a topic that is to be deleted.
+type deletedTopic struct {
+	name string
+	id   [16]byte
+}
+
+func deletedTopicOf(t *kmsg.DeleteTopicsRequestTopic) deletedTopic {
+	return deletedTopic{value(t.Topic), t.TopicID}
 }
 
 // named returns the command that deletes one topic of a request. The request contains either the
@@ -208,16 +226,21 @@ func noTopic(name string) *metadata.Error {
 func (s *Server) createPartitions(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.CreatePartitionsRequest)
 	out := request.ResponseKind().(*kmsg.CreatePartitionsResponse)
+	topics, twice := distinct(request.Topics, func(t *kmsg.CreatePartitionsRequestTopic) string { return t.Topic })
 	timeout := milliseconds(request.TimeoutMillis)
 	s.newest(timeout, func(state *metadata.State, bad *metadata.Error) {
-		out.Topics = make([]kmsg.CreatePartitionsResponseTopic, len(request.Topics))
-		one := countdown(len(request.Topics), func() { done(out) })
-		for i := range request.Topics {
-			in, topic := &request.Topics[i], &out.Topics[i]
+		out.Topics = make([]kmsg.CreatePartitionsResponseTopic, len(topics))
+		one := countdown(len(topics), func() { done(out) })
+		for i, in := range topics {
+			topic := &out.Topics[i]
 			*topic = kmsg.NewCreatePartitionsResponseTopic()
 			topic.Topic = in.Topic
 			refusal := bad
-			if bad == nil && state.Topic(in.Topic) == nil {
+			switch {
+			case bad != nil:
+			case twice[in.Topic]:
+				refusal = namedTwice(in.Topic)
+			case state.Topic(in.Topic) == nil:
 				refusal = noTopic(in.Topic)
 			}
 			if refusal != nil {
@@ -234,6 +257,11 @@ func (s *Server) createPartitions(r *Request, done func(kmsg.Response)) {
 }
 
 func (s *Server) addPartitions(t *metadata.Topic, in *kmsg.CreatePartitionsRequestTopic, r *kmsg.CreatePartitionsRequest, done func(engine.AdminResponse)) {
+	if in.Assignment != nil && len(in.Assignment) == 0 && int(in.Count) > t.Partitions() {
+		const why = "the assignment is empty: give one list of nodes for each new partition, or no assignment"
+		done(engine.AdminResponse{Err: engine.Code(metadata.InvalidReplicaAssignment), Text: why})
+		return
+	}
 	command := metadata.AddPartitions{Name: t.Name, ID: t.ID, Total: in.Count}
 	for i := range in.Assignment {
 		command.Placement = append(command.Placement, nodes(in.Assignment[i].Replicas))

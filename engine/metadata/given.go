@@ -200,7 +200,7 @@ func (t *Topic) text(name string) (value string, ok bool) {
 type Described struct {
 	*Info
 	Value string
-	Own   bool // somebody has given the topic this value
+	Own   bool // somebody has given the topic this value, or a topic of a Kafka client would get another one
 	// Standard is the value that the topic has if a Kafka client removes the setting.
 	Standard string
 }
@@ -219,9 +219,15 @@ func (s *State) settingOf(t *Topic, info *Info) Described {
 	value, has := int64(0), false
 	if info.Key != 0 {
 		d.Standard = s.Default(info.Key).Text()
-		if value, has = t.Configs.Get(info.Key); has && info.Key == RetentionMs {
-			d.Standard = Setting{RetentionMs, KafkasRetentionMs}.Text()
+		value, has = t.Configs.Get(info.Key)
+	}
+	if info.Key == RetentionMs {
+		// Tools copy only a topic's own settings, and the copy gets Kafka's default. So any other value is the
+		// topic's own, also if it is the cluster's default.
+		if !has {
+			value, has = s.Default(RetentionMs).Value, true
 		}
+		d.Standard = Setting{RetentionMs, KafkasRetentionMs}.Text()
 	}
 	d.Value = d.Standard
 	if text, ok := t.text(info.Name); ok {

@@ -149,6 +149,9 @@ func TestWhatWasGivenIsDescribed(t *testing.T) {
 			for _, s := range []*metadata.State{c.state, again} {
 				for _, d := range s.Describe(s.Topic("t")) {
 					value, own := want[d.Name]
+					if !own && d.Name == "retention.ms" {
+						value, own = "-1", true
+					}
 					if d.Own != own || own && d.Value != value || !own && d.Value != d.Standard {
 						t.Fatalf("%s is %q (own: %v), want %q (own: %v)", d.Name, d.Value, d.Own, value, own)
 					}
@@ -229,7 +232,7 @@ func TestSettingsOfTheReleasedVersion(t *testing.T) {
 	}{
 		{"kafka", "retention.ms", "604800000", false},
 		{"kafka", "segment.bytes", "5000", true},
-		{"adapter", "retention.ms", "-1", false},
+		{"adapter", "retention.ms", "-1", true},
 	} {
 		if d := describe(t, c.State, want.topic, want.name); d.Value != want.value || d.Own != want.own {
 			t.Errorf("%s of %s is %s (own: %v), want %s (own: %v)", want.name, want.topic, d.Value, d.Own, want.value, want.own)

@@ -79,7 +79,10 @@ func (a *Administrator) alterSettings(next func()) {
 		if a.draw.Chance(1, 2) {
 			name, code = Topic, invalidConfig
 		}
-		wrong := []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "segment.ms", Value: new("60000")}, {Name: "segment.ms", Op: kmsg.IncrementalAlterConfigOpAppend, Value: new("1")}}
+		wrong := []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+			{Name: "segment.ms", Value: new("60000")},
+			{Name: "retention.ms", Op: kmsg.IncrementalAlterConfigOpAppend, Value: new("1")},
+		}
 		add(name, wrong, func(answer *kmsg.IncrementalAlterConfigsResponseResource) {
 			if answer != nil {
 				a.mustFail("a wrong change of the settings of "+name, answer.ErrorCode, code)
