@@ -31,6 +31,7 @@ type difference struct {
 	overtaken   bool // see world.overtaken
 	displaced   bool // see world.displaced
 	begun       bool // see world.begun
+	minISR      int  // see world.minISR
 }
 
 func (d *difference) String() string {
@@ -77,6 +78,7 @@ func (c *comparison) check(at cursor, k, o string) {
 			c.step, at.field, at.keys, k, o,
 			c.kafka.untimed[at.at], c.kafka.old[at.at], c.kafka.deleted[at.at], c.kafka.compressed[at.at.topic],
 			len(c.kafka.idle[at.at]) > 0, c.kafka.overtaken[at.at], c.ours.displaced[sender(c.step.request)], c.ours.begun[sender(c.step.request)],
+			c.kafka.minISR[at.at.topic],
 		})
 	}
 }
@@ -211,6 +213,12 @@ func text(v reflect.Value) string {
 // shown formats the value of a field. It replaces values that each cluster chooses itself, such as
 // ids.
 func (w *world) shown(at place, name string, v reflect.Value) string {
+	switch placed := w.placed[at.topic]; {
+	case placed && (name == "Replicas" || name == "ISR"):
+		return fmt.Sprintf("%d nodes", v.Len())
+	case placed && name == "Leader" && v.Int() > 0:
+		return "some node"
+	}
 	switch name {
 	case "LeaderEpoch":
 		return w.age(at, int32(v.Int()))

@@ -51,14 +51,20 @@ func (d *draw) step() step {
 	return d.of(pick(d, keys...))
 }
 
-// of returns a random request of the given kind, in a random version.
-func (d *draw) of(key kmsg.Key) step {
+// request returns an empty request of the given kind, in a random version.
+func (d *draw) request(key kmsg.Key) kmsg.Request {
 	r := kmsg.RequestForKey(key.Int16())
 	for _, one := range d.versions {
 		if one.ApiKey == key.Int16() {
 			r.SetVersion(one.MinVersion + int16(d.IntN(int(one.MaxVersion-one.MinVersion)+1)))
 		}
 	}
+	return r
+}
+
+// of returns a random request of the given kind, in a random version.
+func (d *draw) of(key kmsg.Key) step {
+	r := d.request(key)
 	s := step{request: r, astray: d.one(20)}
 	switch r := r.(type) {
 	case *kmsg.ProduceRequest:

@@ -37,8 +37,8 @@ type permission struct {
 	applied int
 }
 
-// permissions has the intended differences, except those of transactions (see transactionPermissions). In a
-// long run, each of them must appear.
+// permissions has the intended differences, except those in transactionPermissions and administrationPermissions.
+// In a long run, each of them must appear.
 var permissions = []permission{
 	{field: `.*\.ErrorMessage`, reason: "the texts for people are this project's own"},
 
@@ -276,7 +276,7 @@ func setting(names ...string) func(*difference) bool {
 // happen if the request has several faults. If the topic is unknown or exists already, both must
 // return that error first, because programs react to it.
 func severalFaults(d *difference) bool {
-	return !slices.Contains([]string{"0", "3", "36"}, d.kafka) && d.ours != "0"
+	return !d.step.oneFault && !slices.Contains([]string{"0", "3", "36"}, d.kafka) && d.ours != "0"
 }
 
 func with(f fault) func(*difference) bool {
@@ -316,7 +316,8 @@ var permitting sync.Mutex // for the fields pattern and applied of all permissio
 func permit(d *difference) *permission {
 	permitting.Lock()
 	defer permitting.Unlock()
-	return cmp.Or(firstThatApplies(permissions, d), firstThatApplies(transactionPermissions, d))
+	return cmp.Or(firstThatApplies(permissions, d), firstThatApplies(transactionPermissions, d),
+		firstThatApplies(administrationPermissions, d))
 }
 
 func firstThatApplies(all []permission, d *difference) *permission {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,6 +17,8 @@ type step struct {
 	request kmsg.Request
 	batches []batch // the records for each partition, if the request is a produce
 	astray  bool    // the request goes to another node than the leader
+	// oneFault means that the request was drawn with at most one fault, so its error has to be that of Apache Kafka.
+	oneFault bool
 }
 
 // These constants are placeholders for leader epochs. Both clusters get the same sequence of
@@ -44,6 +47,8 @@ type world struct {
 	old        map[place]bool  // partitions to which very old records were sent
 	deleted    map[place]bool  // partitions whose records were deleted
 	compressed map[string]bool // topics that were told how to compress their records
+	placed     map[string]bool // topics with partitions whose nodes the cluster has chosen
+	minISR     map[string]int  // min.insync.replicas of each topic, when the cluster last described it
 	sent       []sent          // the batches of idempotent producers in the last produce request
 	peer       *world          // the other cluster
 
@@ -70,6 +75,7 @@ func newWorld(c *cluster, prefix string) *world {
 	return &world{
 		cluster: c, prefix: prefix, ids: map[string][16]byte{}, partitions: map[place]led{}, written: map[stream]position{},
 		untimed: map[place]bool{}, old: map[place]bool{}, deleted: map[place]bool{}, compressed: map[string]bool{},
+		placed: map[string]bool{}, minISR: map[string]int{},
 		instances: map[string][]instance{}, idle: map[place][]int64{}, displaced: map[string]bool{},
 		begun: map[string]bool{}, committer: map[place]string{}, overtaken: map[place]bool{},
 	}
@@ -242,6 +248,16 @@ func (w *world) learn(request kmsg.Request, answer kmsg.Response) {
 		w.begun[id] = true
 	}
 	switch a := answer.(type) {
+	case *kmsg.CreateTopicsResponse:
+		for _, t := range request.(*kmsg.CreateTopicsRequest).Topics {
+			w.placed[t.Topic] = w.placed[t.Topic] || (len(t.ReplicaAssignment) == 0 && len(w.addresses) > 1)
+		}
+	case *kmsg.CreatePartitionsResponse:
+		for _, t := range request.(*kmsg.CreatePartitionsRequest).Topics {
+			w.placed[t.Topic] = w.placed[t.Topic] || (len(t.Assignment) == 0 && len(w.addresses) > 1)
+		}
+	case *kmsg.DescribeConfigsResponse:
+		w.noteMinISR(a)
 	case *kmsg.InitProducerIDResponse:
 		if id := sender(request); a.ErrorCode == 0 {
 			w.told(id, instance{a.ProducerID, a.ProducerEpoch})
@@ -271,9 +287,40 @@ func (w *world) learn(request kmsg.Request, answer kmsg.Response) {
 	}
 }
 
-// settle waits until all nodes know the changes that were made, and until all partitions have a
+func (w *world) noteMinISR(a *kmsg.DescribeConfigsResponse) {
+	for _, t := range a.Resources {
+		for _, c := range t.Configs {
+			if c.Name == "min.insync.replicas" && c.Value != nil {
+				w.minISR[strings.TrimPrefix(t.ResourceName, w.prefix)], _ = strconv.Atoi(*c.Value)
+			}
+		}
+	}
+}
+
+// awaitMoves waits until no partition of the sequence moves.
+func (w *world) awaitMoves() error {
+	r := kmsg.NewPtrListPartitionReassignmentsRequest()
+	r.TimeoutMillis = timeoutMillis
+	own := func(t kmsg.ListPartitionReassignmentsResponseTopic) bool { return strings.HasPrefix(t.Topic, w.prefix) }
+	for started := time.Now(); time.Since(started) < patience; pause() {
+		answer, err := w.ask(1, r)
+		if err != nil {
+			return err
+		}
+		a := answer.(*kmsg.ListPartitionReassignmentsResponse)
+		if a.ErrorCode == 0 && !slices.ContainsFunc(a.Topics, own) {
+			return nil
+		}
+	}
+	return fmt.Errorf("some partitions still move after %v", patience)
+}
+
+// settle waits until all moves have ended, all nodes know the changes that were made, and all partitions have a
 // leader. Then it remembers the ids of the topics and the leaders.
 func (w *world) settle() error {
+	if err := w.awaitMoves(); err != nil {
+		return err
+	}
 	if err := w.pass(); err != nil {
 		return err
 	}
