@@ -117,6 +117,9 @@ func (r *reader) reshape() *reshape {
 	for range r.count() {
 		c.members = append(c.members, r.difference())
 	}
+	if c.id == 0 { // in a saved state, 0 marks a classic group; no release has ever proposed this id
+		r.Fail()
+	}
 	return c
 }
 
