@@ -10,8 +10,9 @@ import (
 // newFeatures uses what the newest release does not know, in each step of an upgrade. If a node still
 // runs that release, the cluster has to behave as it does. After the last step, the features must work.
 // Features of package lockstep have tests of their own, such as TestReleasedIDsAreForgottenAlike.
-func (k *kafkaUse) newFeatures(step int, _ bool) {
+func (k *kafkaUse) newFeatures(step int, upgraded bool) {
 	k.t.Helper()
+	k.partitionsFollowAReassignment(step, upgraded)
 	k.noReplicasDiffer(step)
 	k.nodesServe(true)
 }
