@@ -206,6 +206,9 @@ type PartitionStatus struct {
 	Damaged []DamagedRange
 	// Snapshot describes the snapshot that the replica on this node fetches. It is the zero value if there is none.
 	Snapshot SnapshotStatus
+	// MoveWaits says why a move has not removed the old replicas yet, if the reason is a copy that is damaged or not
+	// verified. Only the leader sets it.
+	MoveWaits string
 }
 
 // SnapshotStatus says how far a replica has come with a snapshot.

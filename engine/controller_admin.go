@@ -118,6 +118,9 @@ func (m *managed) refuse(c metadata.Command, bytes int) *metadata.Error {
 	if bad := m.tooLarge(bytes); bad != nil {
 		return bad
 	}
+	if bad := m.refuseUnverified(c); bad != nil {
+		return bad
+	}
 	if bad := m.refuseForStates(c); bad != nil {
 		return bad
 	}

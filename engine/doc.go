@@ -74,6 +74,7 @@
 //	How does a node follow the cluster's metadata?               managed.go
 //	When does a node create or remove a replica?                 managed_replicas.go, managed_leftover.go
 //	When is a move of a partition complete?                      managed_moves.go
+//	Why does a move never delete the last good copy?             partition_verify_move.go, partition_verify.go
 //	How does a node know the leaders of partitions elsewhere?    managed_leaders.go
 //	Why does a client of a new topic find its leaders at once?   managed_new_leaders.go, replica/first_election.go
 //	Who changes topics and nodes, and what is refused?           controller_admin.go, controller_remove.go
@@ -120,7 +121,8 @@
 // Each node compares the state with the groups in its journal, and creates and removes replicas
 // until they agree. The state names the target replicas of each partition, which are the nodes that
 // should store it. The leader of the partition changes the members of the group until they are on
-// these nodes. Then it reports this to the controller and hands leadership to the preferred node.
+// these nodes. It removes a member only after those that stay have verified their copies.
+// Then it reports this to the controller and hands leadership to the preferred node.
 // The leader also gives the log the settings of the topic. The controller plans the moves away from
 // nodes that drain. No node stores which of these steps remain. After an interruption, or on a new
 // leader, the state and the groups are compared again, and the difference shows what remains to be

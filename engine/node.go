@@ -99,6 +99,8 @@ type Node struct {
 	unread  due // when unused memory for reads is freed next
 	scrub   scrub
 
+	verifying verifying
+
 	removals due // when the replicas of a static cluster ask next whether they were removed
 
 	// These fields are for requests of clients.

@@ -18,6 +18,9 @@ type placement struct {
 	configs  metadata.Configs // the settings that apply to the partition
 	ended    bool             // the partition is leaving this node, and accepts no requests
 	settling bool             // reportMoves waits for a confirmation that this node still leads
+
+	moveCheck    *moveCheck    // nil unless this node has led a move that removes a replica
+	verification *verification // nil unless a leader has asked this replica to verify its copy
 }
 
 // follow updates the placement and the settings of the partition from the metadata s.
@@ -32,6 +35,9 @@ func (p *partition) follow(s *metadata.State) {
 	topic := s.TopicByID(placed.Topic)
 	if placed == p.placed && topic == p.topic {
 		return
+	}
+	if p.placed == nil || p.placed.WishVersion != placed.WishVersion {
+		p.moveCheck = nil // what was verified for an earlier move does not count
 	}
 	p.placed, p.topic, p.configs = placed, topic, s.ConfigsOf(placed)
 	p.spec = specOf(s, placed)
@@ -71,13 +77,13 @@ func (p *partition) wish() replica.Wish {
 		members := p.replica.Membership()
 		voters, learners := control.Home(m.state, members, m.silent)
 		learners = append(learners, control.LateNodes(m.state, members, m.firstNodes(), m.silent)...)
-		return replica.Wish{Voters: voters, Learners: learners, Lost: p.gone()}
+		return replica.Wish{Voters: voters, Learners: learners, Lost: p.gone(), Verifier: p}
 	case p.placed == nil || p.topic.Deleting:
 		return replica.Wish{}
 	case !p.placed.Moving():
-		return replica.Wish{Voters: p.placed.Wish}
+		return replica.Wish{Voters: p.placed.Wish, Verifier: p}
 	default:
-		return replica.Wish{Voters: p.placed.Wish, Lost: p.gone()}
+		return replica.Wish{Voters: p.placed.Wish, Lost: p.gone(), Verifier: p}
 	}
 }
 

@@ -100,6 +100,7 @@ func (r replicated) status(s PartitionStatus) PartitionStatus {
 		s.Learner = s.Replica >= members.Next // a new replica has not applied the entry that added it yet
 	}
 	s.Damaged = p.damagedRanges()
+	s.MoveWaits = p.moveWaits()
 	fetching := p.node.ship.Fetching(p.spec.Group)
 	s.Snapshot = SnapshotStatus{HereBytes: fetching.HereBytes, TotalBytes: fetching.TotalBytes, LacksBytes: p.lacksBytes()}
 	switch {

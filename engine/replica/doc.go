@@ -128,6 +128,8 @@
 //	                                     voters
 //	learner that is no target replica -> remove it
 //
+// The last two steps wait until the members that stay have verified their copies (membership_copies.go).
+//
 // In a static cluster there are no target replicas. The members then stay where they are, and only
 // the first three steps apply. A leader takes these steps only after an entry of its own term is
 // committed and applied. A replica that was removed still votes until no member can need its vote

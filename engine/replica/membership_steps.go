@@ -18,6 +18,8 @@ type Wish struct {
 	// Lost are nodes that never come back. If a voter on such a node is not a target replica, it is
 	// removed without waiting for its successor.
 	Lost []env.NodeID
+	// Verifier must agree before any other member is removed. It may be nil.
+	Verifier Verifier
 }
 
 // none reports whether there are no target replicas.
@@ -163,11 +165,12 @@ func (r *Replica) addLearner(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
 }
 
 // swapVoters returns a joint change after which the target replicas are the voters. Before it returns
-// the change, three conditions must hold:
+// the change, four conditions must hold:
 //
 //   - All target replicas are members.
 //   - The learners among them have caught up.
 //   - A majority of them respond (see enoughRespond).
+//   - If a voter is removed, those that stay have good copies (see mayRemove).
 func (r *Replica) swapVoters(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 	if w.none() {
 		return nil
@@ -195,6 +198,9 @@ func (r *Replica) swapVoters(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 	if present < len(w.Voters) || !r.enoughRespond(now, r.changes.exchangePlanned(now, w.Voters), w.Voters) {
 		return nil
 	}
+	if len(removed) > 0 && !r.mayRemove(now, w, Removal{Fewer: len(removed) > len(promoted)}) {
+		return nil
+	}
 	cc, err := r.members.Swap(promoted, removed)
 	if err != nil {
 		return nil
@@ -203,12 +209,12 @@ func (r *Replica) swapVoters(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 }
 
 // removeLearner returns a change that removes a learner that is not a target replica.
-func (r *Replica) removeLearner(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
+func (r *Replica) removeLearner(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 	if w.none() {
 		return nil
 	}
 	for _, m := range r.members.Members {
-		if m.Learner && !w.wants(m.Node) {
+		if m.Learner && !w.wants(m.Node) && r.mayDismiss(now, w, m) {
 			if cc, err := r.members.Dismiss(m.ID); err == nil {
 				return cc
 			}

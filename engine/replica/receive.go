@@ -263,6 +263,10 @@ func (r *Replica) Own(from env.NodeID, o *wire.Control) {
 		r.support(from, o)
 	case wire.ControlSupport:
 		r.supported(from, o)
+	case wire.ControlVerify, wire.ControlVerified:
+		if v := r.target().Verifier; v != nil {
+			v.Receive(from, o)
+		}
 	default: // messages of other kinds are for the node, or from a newer version
 	}
 }

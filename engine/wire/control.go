@@ -32,6 +32,8 @@ const (
 	ControlHeartbeats                        // the heartbeats of many groups
 	ControlHeard                             // the answer to ControlHeartbeats
 	ControlProbe                             // nodes measure whether large frames get through
+	ControlVerify                            // a leader asks a member to verify its copy
+	ControlVerified                          // the answer to ControlVerify
 	controlKinds                             // one more than the last kind
 )
 
@@ -42,7 +44,7 @@ func (k ControlKind) String() string {
 	}
 	return [...]string{
 		"fetch", "chunk", "snap-status", "node-status", "lost", "grant", "removed", "leaving", "command", "answer",
-		"leads", "round", "support", "beat", "start", "compare", "heartbeats", "heard", "probe",
+		"leads", "round", "support", "beat", "start", "compare", "heartbeats", "heard", "probe", "verify", "verified",
 	}[k-1]
 }
 

@@ -113,6 +113,10 @@
 //	  17  heartbeats   urgent  data: for each [Heartbeat], its six fields as uvarints; the group is 0
 //	  18  heard        urgent  data: those of the heartbeats whose receivers follow the leader; the group is 0
 //	  19  probe        any     count: the [ProbeStep]; id: the round; term: a node; data: padding; the group is 0
+//	  20  verify       urgent  from: the leader; to, term; id: the files are read once for each; index: what must be
+//	                           applied first; count 1: the journal is read, too
+//	  21  verified     urgent  from; to: the leader; id; code ok: the copy is good; busy: it is being read; damaged: it
+//	                           is being repaired; gone: no node could repair the offsets from `offset` to below `bytes`
 //
 // Some kinds store a value in a field whose name does not fit. The functions in control_values.go set
 // and return these values. Packages ship, replica, lease and quiet document how a node handles each

@@ -327,7 +327,7 @@ func TestMisusePanics(t *testing.T) {
 func TestControlMisusePanics(t *testing.T) {
 	for name, m := range map[string]wire.Message{
 		"no kind":      {Own: &wire.Control{}},
-		"unknown kind": {Own: &wire.Control{Kind: wire.ControlProbe + 1}},
+		"unknown kind": {Own: &wire.Control{Kind: wire.ControlVerified + 1}},
 		"unknown code": {Own: &wire.Control{Kind: wire.ControlChunk, Code: wire.Full + 1}},
 		"long name":    {Own: &wire.Control{Kind: wire.ControlFetch, File: strings.Repeat("a", wire.MaxFileBytes+1)}},
 		"negative":     {Own: &wire.Control{Kind: wire.ControlFetch, Offset: -1}},
@@ -361,7 +361,7 @@ func TestLaneOf(t *testing.T) {
 			t.Errorf("%s takes lane %s, want %s", kind, got, want)
 		}
 	}
-	for kind := wire.ControlFetch; kind <= wire.ControlProbe; kind++ {
+	for kind := wire.ControlFetch; kind <= wire.ControlVerified; kind++ {
 		want := env.Urgent
 		switch kind {
 		case wire.ControlChunk:

@@ -1,0 +1,196 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/membership"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/replica"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+// A move never deletes the last good copy of a record. When everything else is ready for the removal of a member, the
+// leader asks the replicas that stay to verify their copies (partition_verify.go). It waits for all of them that are
+// in sync, and for at least one. Nothing of this is stored, so a new leader asks again.
+
+// moveCheck is what a leader knows about the copies that stay.
+type moveCheck struct {
+	id      uint64 // random; a replica reads its files once for each id
+	term    uint64
+	voters  []env.NodeID
+	answers []copyState
+
+	wantedAt time.Duration // when the replica last wanted to remove a member
+	askAt    time.Duration
+	waits    string // why that was not allowed; empty if it was
+}
+
+// copyState is the newest answer of a replica (wire.ControlVerified).
+type copyState struct {
+	replica   env.ReplicaID
+	code      wire.Code
+	base, end int64
+	at        time.Duration
+}
+
+const (
+	// verifyEvery is how often the leader repeats its question.
+	verifyEvery = 500 * time.Millisecond
+	// verifiedFor is how long a question or an answer counts unless it is repeated.
+	verifiedFor = 10 * time.Second
+	// fewVoters is the number of voters up to which a group cannot replace one whose journal is damaged. Their
+	// journals are verified, too.
+	fewVoters = 2
+)
+
+// Verified implements replica.Verifier.
+func (p *partition) Verified(r replica.Removal) bool {
+	n := p.node
+	now := n.env.Clock.Monotonic()
+	c := p.moveCheck
+	if !p.checks(now) || !slices.Equal(c.voters, r.Voters) {
+		c = &moveCheck{id: n.env.Entropy.Uint64() | 1, term: p.replica.Term(), voters: slices.Clone(r.Voters)}
+		p.moveCheck = c
+	}
+	c.wantedAt = now
+	asks := now >= c.askAt
+	if asks {
+		c.askAt = now + verifyEvery
+	}
+	good := false
+	c.waits = ""
+	none := "no replica that stays is in sync"
+	for _, m := range r.Stay {
+		switch knows, announced := n.hasFeature(m.Node, announce.RevisedCommands); {
+		case m.Node == n.cfg.Node, knows:
+			if asks {
+				p.askToVerify(m, &r)
+			}
+			waits := c.waitsFor(m, r.Empty, now)
+			good = good || waits == ""
+			c.waits = cmp.Or(c.waits, waits)
+		case !announced:
+			c.waits = cmp.Or(c.waits, fmt.Sprintf("node %d has not announced its version yet", m.Node))
+		case m.Learner && !r.Fewer: // it has checked each file and entry on arrival, during this move
+			good = true
+		default:
+			none = fmt.Sprintf("node %d has an earlier version, which cannot verify its copy: upgrade it", m.Node)
+		}
+	}
+	if !good {
+		c.waits = cmp.Or(c.waits, none)
+	}
+	return c.waits == ""
+}
+
+// Receive implements replica.Verifier.
+func (p *partition) Receive(from env.NodeID, o *wire.Control) {
+	if o.Kind == wire.ControlVerify {
+		p.askedToVerify(from, o)
+	} else {
+		p.heardVerified(o)
+	}
+}
+
+// checks reports whether p.moveCheck belongs to a removal that this leader still wants.
+func (p *partition) checks(now time.Duration) bool {
+	c := p.moveCheck
+	return c != nil && c.term == p.replica.Term() && now-c.wantedAt <= verifiedFor
+}
+
+func (p *partition) askToVerify(m membership.Member, r *replica.Removal) {
+	n := p.node
+	c := p.moveCheck
+	o := wire.VerifyQuestion(len(r.Voters) <= fewVoters)
+	o.From = p.replica.Self()
+	o.To = m.ID
+	o.ID = c.id
+	o.Term = c.term
+	o.Index = r.Commit
+	if m.Node == n.cfg.Node {
+		n.env.Clock.Post(func() { p.askedToVerify(m.Node, o) }) // the replica is in the middle of a step
+	} else {
+		n.Send(m.Node, wire.Message{Group: p.spec.Group, Own: o})
+	}
+}
+
+// heardVerified handles the answer of a replica that stays.
+func (p *partition) heardVerified(o *wire.Control) {
+	c := p.moveCheck
+	if c == nil || c.id != o.ID {
+		return
+	}
+	c.answers = slices.DeleteFunc(c.answers, func(s copyState) bool { return s.replica == o.From })
+	c.answers = append(c.answers, copyState{
+		replica: o.From, code: o.Code, base: o.Offset, end: o.Bytes, at: p.node.env.Clock.Monotonic(),
+	})
+}
+
+// waitsFor returns why the copy of a member is not good enough, or "". Damage that nobody can repair does not keep an
+// empty replica in the group. Otherwise a move that cannot copy the damaged records could not even be cancelled.
+func (c *moveCheck) waitsFor(m membership.Member, removesEmpty bool, now time.Duration) string {
+	at := slices.IndexFunc(c.answers, func(s copyState) bool { return s.replica == m.ID && now-s.at <= verifiedFor })
+	if at < 0 || c.answers[at].code == wire.Busy {
+		return fmt.Sprintf("node %d verifies its copy", m.Node)
+	}
+	switch s := c.answers[at]; {
+	case s.code == wire.OK, s.code == wire.Gone && removesEmpty:
+		return ""
+	case s.code == wire.Gone:
+		return beyondRepair(m.Node, s.base, s.end)
+	default:
+		return fmt.Sprintf("node %d repairs its copy", m.Node)
+	}
+}
+
+func beyondRepair(node env.NodeID, base, end int64) string {
+	return fmt.Sprintf("offsets %d to %d are damaged on node %d, and no node that answers can repair them: "+
+		"start those that are down, or give up all records before offset %d with \"adapter delete-records\"",
+		base, end-1, node, end)
+}
+
+// moveWaits returns PartitionStatus.MoveWaits.
+func (p *partition) moveWaits() string {
+	if p.placed == nil || !p.placed.Moving() || !p.leads() {
+		return ""
+	}
+	for _, r := range p.damagedRanges() {
+		if r.Everywhere { // new replicas cannot copy these records
+			return beyondRepair(p.node.cfg.Node, r.Base, r.End)
+		}
+	}
+	if p.checks(p.node.env.Clock.Monotonic()) && slices.Equal(p.moveCheck.voters, p.placed.Wish) {
+		return p.moveCheck.waits
+	}
+	return ""
+}
+
+// refuseUnverified refuses a move to fewer replicas while one of the present ones has an earlier version. As the
+// leader, it would remove the others without verifying anything.
+func (m *managed) refuseUnverified(c metadata.Command) *metadata.Error {
+	reassign, ok := c.(metadata.Reassign)
+	if !ok || !m.home.replica.Leading() {
+		return nil
+	}
+	s := m.current()
+	for _, move := range reassign.Moves {
+		p := s.Partition(move.Group)
+		if p == nil || len(move.Nodes) >= len(p.Wish) {
+			continue
+		}
+		for _, node := range p.Holders() {
+			knows, announced := m.n.hasFeature(node, announce.RevisedCommands)
+			if node != m.n.cfg.Node && announced && !knows && m.n.Hears(node) {
+				return &metadata.Error{Code: metadata.InvalidReplicaAssignment, Text: fmt.Sprintf(
+					"%s cannot get fewer replicas yet, because node %d has an earlier version, which would not "+
+						"verify the copies that stay: upgrade it first", s.Names([]*metadata.Partition{p}), node)}
+			}
+		}
+	}
+	return nil
+}

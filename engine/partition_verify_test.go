@@ -1,0 +1,229 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
+)
+
+const (
+	groupOfA   = 2
+	recordsInA = 40
+)
+
+// withRecords returns a cluster without a scrub. Its topic "a" has several segments on the given nodes.
+func withRecords(t *testing.T, nodes int, on ...env.NodeID) *world {
+	w := newManaged(t, nodes, func(c *engine.Config) {
+		smallFiles(c)
+		c.Journal.FileBytes = 256 << 10
+		c.Journal.MaxBatchBytes = 128 << 10
+		c.Journal.RetainBytes = 0
+	})
+	w.formatAndStart()
+	w.active(nodes)
+	small := []metadata.Setting{{Key: metadata.SegmentBytes, Value: 4 << 10}, {Key: metadata.MinISR, Value: 1}}
+	w.administer(metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{on}, Configs: small})
+	for range recordsInA {
+		w.produce("a", 0, strings.Repeat("x", 1000))
+	}
+	w.sleep(2 * time.Second)
+	return w
+}
+
+// rot flips a bit in a record of the first segment of "a".
+func (h *host) rot() {
+	name := h.file(h.w.t.(*testing.T), fmt.Sprintf("groups/%d/", groupOfA), ".log")
+	if !h.disk.Rot(name, 700, 5) {
+		h.w.t.Fatal(h.disk.Files())
+	}
+}
+
+// endsWhole waits until only the given nodes have "a". After a restart, they must have all its records.
+func (w *world) endsWhole(on ...env.NodeID) {
+	w.t.Helper()
+	w.settled("a", on...)
+	w.sleep(5 * time.Second)
+	w.restartAll()
+	if got := len(w.records("a", 0)); got < recordsInA {
+		w.t.Errorf("%d of %d records are left", got, recordsInA)
+	}
+}
+
+// waits waits until the leader of "a" says what its move waits for. The move must not end by itself.
+func (w *world) waits(text string) {
+	w.t.Helper()
+	w.sleep(20 * time.Second)
+	leader := w.leaderOf(groupOfA).node
+	got := leader.Metadata([]string{"a"}).Partitions[0].MoveWaits
+	if !strings.Contains(got, text) || leader.Cluster().MovingCount() != 1 {
+		w.t.Fatalf("%d partitions move, and wait for %q; want %q", leader.Cluster().MovingCount(), got, text)
+	}
+}
+
+func TestAMoveRepairsTheCopyThatStays(t *testing.T) {
+	for name, stays := range map[string]env.NodeID{"the leader": 2, "a follower": 1} {
+		t.Run(name, func(t *testing.T) {
+			w := withRecords(t, 3, 2, 1, 3)
+			w.nodes[stays-1].rot()
+			w.move(groupOfA, stays)
+			w.endsWhole(stays)
+		})
+	}
+}
+
+func TestAMoveRepairsCopiesThatHaveTheSameDamage(t *testing.T) {
+	w := withRecords(t, 3, 3, 1, 2)
+	w.nodes[0].rot()
+	w.nodes[1].rot()
+	w.move(groupOfA, 1, 2)
+	w.endsWhole(1, 2)
+}
+
+func TestASecondMoveVerifiesAgain(t *testing.T) {
+	w := withRecords(t, 3, 1, 2, 3)
+	w.move(groupOfA, 1)
+	w.settled("a", 1)
+	w.move(groupOfA, 1, 2)
+	w.until(func() bool { return len(w.nodes[0].node.Status(groupOfA).ISR) == 2 }, "second copy")
+	w.settled("a", 1, 2)
+	w.nodes[0].rot()
+	w.move(groupOfA, 1)
+	w.endsWhole(1)
+}
+
+func TestACancelledMoveRepairsTheCopyThatStays(t *testing.T) {
+	w := withRecords(t, 3, 1)
+	w.nodes[2].crash() // so that node 2 remains a learner
+	w.move(groupOfA, 1, 2, 3)
+	w.sleep(10 * time.Second)
+	w.nodes[0].rot()
+	w.administer(metadata.CancelReassign{Groups: []env.GroupID{groupOfA}})
+	w.sleep(10 * time.Second)
+	w.nodes[2].start()
+	w.endsWhole(1)
+}
+
+// The new replica has got a good copy, and its disk damages it before the old replica leaves.
+func TestADrainVerifiesTheNewReplica(t *testing.T) {
+	w := withRecords(t, 3, 1)
+	w.administer(metadata.DrainNode{Node: 1})
+	var next *host
+	w.until(func() bool {
+		for _, h := range w.nodes[1:] {
+			if h.loop.Alive() && h.node.Status(groupOfA).HighWatermark == recordsInA {
+				next = h
+			}
+		}
+		return next != nil
+	}, "new replica")
+	w.sleep(100 * time.Millisecond)
+	next.rot()
+	w.endsWhole(next.id)
+}
+
+func TestANewLeaderVerifiesAgain(t *testing.T) {
+	w := withRecords(t, 3, 2, 1, 3)
+	w.rewrite = func(_ env.NodeID, b []byte) []byte { // the first leader never gets the answer
+		frame, _ := wire.Decode(b)
+		for _, m := range frame.Messages {
+			if m.Own != nil && m.Own.Kind == wire.ControlVerified {
+				return nil
+			}
+		}
+		return b
+	}
+	w.move(groupOfA, 1)
+	w.waits("node 1 verifies its copy")
+	w.leaderOf(groupOfA).crash()
+	w.nodes[0].rot()
+	w.rewrite = nil
+	w.sleep(10 * time.Second)
+	w.nodes[1].start()
+	w.endsWhole(1)
+}
+
+func TestAMoveToOneReplicaVerifiesItsJournal(t *testing.T) {
+	w := withRecords(t, 3, 2, 1, 3)
+	h := w.nodes[0]
+	for at := int64(16 << 10); at < 48<<10; at += 64 {
+		h.disk.Rot(h.file(t, "journal/j-", ""), at, 1)
+	}
+	w.move(groupOfA, 1)
+	w.endsWhole(1)
+}
+
+func TestAMoveWaitsForTheNodeWithTheGoodCopy(t *testing.T) {
+	w := withRecords(t, 3, 1, 2, 3)
+	w.nodes[2].crash()
+	w.nodes[0].rot()
+	w.nodes[1].rot()
+	w.move(groupOfA, 1, 2)
+	w.waits("no node that answers can repair them")
+	w.nodes[2].start()
+	w.endsWhole(1, 2)
+}
+
+func TestAMoveWithoutAGoodCopySaysSo(t *testing.T) {
+	for name, c := range map[string]struct{ from, to []env.NodeID }{
+		"to fewer nodes":  {[]env.NodeID{1, 2}, []env.NodeID{2}},
+		"to another node": {[]env.NodeID{1}, []env.NodeID{3}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withRecords(t, 3, c.from...)
+			for range 600 { // the journal forgets the first records, so a new replica needs the files
+				w.produce("a", 0, strings.Repeat("x", 1000))
+			}
+			for _, node := range c.from {
+				w.nodes[node-1].rot()
+			}
+			w.move(groupOfA, c.to...)
+			w.waits("adapter delete-records")
+			w.administer(metadata.CancelReassign{Groups: []env.GroupID{groupOfA}})
+			w.settled("a", c.from...)
+
+			w.move(groupOfA, c.to...)
+			w.waits("adapter delete-records")
+			h := w.leaderOf(groupOfA)
+			h.do(func() {
+				all := engine.DeleteRecordsRequest{Topic: "a", Offset: recordsInA / 2, LeaderEpoch: -1}
+				h.node.DeleteRecords(all, func(engine.DeleteRecordsResponse) {})
+			})
+			w.settled("a", c.to...)
+		})
+	}
+}
+
+func TestAMoveWaitsUntilTheNodeThatStaysIsUpgraded(t *testing.T) {
+	w := withRecords(t, 3, 2, 1, 3)
+	old := w.nodes[2]
+	if w.leader() == old {
+		old = w.nodes[0]
+	}
+	old.crash()
+	old.rot()
+	w.sleep(10 * time.Second)
+	w.move(groupOfA, old.id) // the controller cannot know the version of a node that is down
+	w.withoutFeature(old.id, announce.RevisedCommands)
+	old.start()
+	w.waits("has an earlier version")
+	old.crash()
+	w.rewrite = nil
+	old.start()
+	w.endsWhole(old.id)
+}
+
+func TestNoMoveToFewerReplicasBeginsWhileAnOldNodeCouldLead(t *testing.T) {
+	w, old := withOldNode(t, announce.RevisedCommands)
+	created := w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3}).(metadata.TopicCreated)
+	r := w.try(metadata.Reassign{Moves: []metadata.Move{{Group: created.First, Nodes: []env.NodeID{old.id}}}})
+	if r.Err == engine.None || !strings.Contains(r.Text, "upgrade it first") {
+		t.Errorf("the answer is %+v", r)
+	}
+}
