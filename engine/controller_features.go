@@ -28,6 +28,8 @@ func (m *managed) needOf(c metadata.Command) (need, bool) {
 		return need{announce.Transactions, m.current().HasTransactions(), "knows transactions"}, true
 	case metadata.IsRevised(c):
 		return need{announce.RevisedCommands, false, "can do this after the number of replicas has changed"}, true
+	case metadata.IsRecovery(c):
+		return need{announce.RevisedCommands, false, "can recover a partition"}, true
 	case metadata.NeedsAccess(c):
 		return need{announce.Access, m.current().HasAccess(), "knows users, access rules and quotas"}, true
 	case metadata.NeedsGiven(c):

@@ -56,8 +56,6 @@ type managed struct {
 	leaderWaits []*leaderWait        // clients that wait for the leaders of partitions
 	leaderless  map[env.GroupID]bool // partitions for whose first leader a client has waited in vain
 
-	producers producerIDs
-
 	// These fields are for the reports in which nodes tell each other which partitions they lead.
 	// The field leadersElsewhere has what other nodes have reported. The fields after it are for
 	// this node's own reports.

@@ -607,8 +607,7 @@ func TestStopAnswersEveryCaller(t *testing.T) {
 	}
 }
 
-// TestManyProducersAtOnce checks that every caller gets a producer id of its own, even if there are
-// more callers than ids in one block.
+// TestManyProducersAtOnce checks that every caller gets a producer id of its own.
 func TestManyProducersAtOnce(t *testing.T) {
 	w := newManaged(t, 3, nil)
 	w.formatAndStart()

@@ -26,6 +26,8 @@ func (p *partition) newTransactionCoordinator(machine *memstate.Machine[*groups.
 		MaxTimeout: n.cfg.MaxTransactionTimeout, Expiry: n.cfg.TransactionalIDExpiry,
 		MaxIDs: n.cfg.MaxTransactionalIDs, EarliestMs: n.expiryMs, FirstEpoch: int16(n.cfg.FirstTransactionEpoch),
 		State: func() *transactions.State { return machine.State().Transactions() },
+
+		Takeovers: replica.Takeovers(p.replica.AppliedIndex()),
 		NewProducerID: func(done func(int64)) {
 			n.NewProducerID(groupTimeout, func(id int64, _ Code) { done(id) })
 		},

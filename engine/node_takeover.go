@@ -93,7 +93,8 @@ func (r *Remains) Stands() bool {
 //
 // The file takeover.go in package replica describes how a group continues, and why old members do
 // no harm if they come back. In a managed cluster, the metadata then says that the other nodes are
-// gone. It places each partition of which this node has a usable copy on this node alone. If one of
+// gone. It places each partition of which this node has a usable copy on this node alone. Settings stay
+// as they are, so min.insync.replicas applies again when a partition has enough replicas. If one of
 // the other nodes comes back, it is told that its data is outdated, and stops (node_outdated.go).
 // In a static cluster the other nodes can come back, and get fresh replica ids.
 func TakeOver(e env.Env, cfg Config, confirm func(Remains) error, done func(Remains, error)) (stop func()) {
@@ -176,8 +177,8 @@ func (n *Node) remains(t *env.Task) (r Remains, err error) {
 // ErrNoCopy is returned by TakeOver if the directory has no copy that can be used.
 var ErrNoCopy = errors.New("engine: the data directory has no usable copy")
 
-// lastCopy describes the copy of the partition on this node. It returns an error only if the copy
-// belongs to another kind of state machine, because such a copy is not lost.
+// lastCopy describes the copy of the partition on this node, of which it reads every record. It returns an error
+// only if the disk fails, or if the copy belongs to another kind of state machine, because such a copy is not lost.
 func (p *partition) lastCopy(t *env.Task, rec journal.Recovered) (LastCopy, error) {
 	c := LastCopy{Group: p.spec.Group, Replica: rec.Replica, Topic: p.spec.Topic, Partition: p.spec.Partition, Start: -1, End: -1}
 	// The replicas of an outdated directory were fenced because the cluster had continued without
@@ -224,7 +225,27 @@ func (p *partition) lastCopy(t *env.Task, rec journal.Recovered) (LastCopy, erro
 	default:
 		c.Whole, c.Stands = true, len(c.Others) == 0
 	}
-	return c, nil
+	return c, p.verifyLastCopy(t, &c)
+}
+
+// verifyLastCopy reads all files of a log, and adds any damage to the description of the copy.
+func (p *partition) verifyLastCopy(t *env.Task, c *LastCopy) error {
+	if p.keeper == nil || p.log == nil {
+		return nil // other state machines have read their whole checkpoint
+	}
+	if err := p.readFiles(t, func(*env.Task, int64) {}); err != nil && !errors.Is(err, env.ErrNoSpace) {
+		return fmt.Errorf("engine: verify group %d: %w", p.spec.Group, err)
+	}
+	var problems []string
+	for _, b := range p.keeper.Bad() {
+		problems = append(problems, fmt.Sprintf("%d to %d", b.Base, b.End-1))
+	}
+	if len(problems) > 0 {
+		damage := "there are damaged records in the offsets " + metadata.Enumerate(problems)
+		c.Whole = false
+		c.Problem = strings.TrimSuffix(damage+"; "+c.Problem, "; ")
+	}
+	return nil
 }
 
 // recordsIn returns the number of records that a command adds to a log.
@@ -294,11 +315,15 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 	t.Await(n.journal.Disown)
 	for i, p := range slices.Backward(n.replicated) {
 		c := &r.Copies[i]
-		if !c.Usable || c.Stands && (n.managed == nil || p != n.managed.home) {
-			continue
-		}
 		var err error
-		if c.Replica, err = p.replica.TakeOver(t, p.sole(r, c)); err != nil {
+		switch {
+		case !c.Usable:
+		case c.Stands && (n.managed == nil || p != n.managed.home):
+			err = p.replica.RaiseTerm(t)
+		default:
+			c.Replica, err = p.replica.TakeOver(t, p.sole(r, c))
+		}
+		if err != nil {
 			return fmt.Errorf("engine: group %d cannot continue alone: %w", p.spec.Group, err)
 		}
 	}
@@ -340,11 +365,8 @@ func (m *managed) aloneCommands(r *Remains) (commands [][]byte) {
 			s, commands = next, append(commands, metadata.AppendCommand(nil, c))
 		}
 	}
-	here := []env.NodeID{m.n.cfg.Node}
 	do(metadata.UndrainNode{Node: m.n.cfg.Node})
-	// Lost nodes may have given out producer ids that this node does not know. This command skips
-	// these ids, so that they are not given out again.
-	do(metadata.AllocateProducers{Count: metadata.MaxProducers})
+	do(m.skipLostIDs(r))
 	for _, one := range r.Others {
 		if was, _ := s.Node(one.ID); was.Disk != 0 {
 			do(metadata.RegisterNode{Node: one.ID, Address: one.Address, Rack: one.Rack, Disk: was.Disk, Incarnation: never})
@@ -352,17 +374,27 @@ func (m *managed) aloneCommands(r *Remains) (commands [][]byte) {
 		do(metadata.RemoveNode{Node: one.ID, Force: true})
 	}
 	for i := range r.Copies {
-		p := s.Partition(r.Copies[i].Group)
-		if p == nil || !r.Copies[i].Usable {
-			continue
+		if c := &r.Copies[i]; c.Usable {
+			do(metadata.PlaceAlone{Group: c.Group, Node: m.n.cfg.Node})
 		}
-		topic := s.TopicByID(p.Topic)
-		if v, ok := topic.Configs.Get(metadata.MinISR); ok && v > 1 {
-			do(metadata.AlterTopic{Name: topic.Name, ID: topic.ID, Set: []metadata.Setting{{Key: metadata.MinISR, Value: 1}}})
-		}
-		do(metadata.Reassign{Moves: []metadata.Move{{Group: p.Group, Nodes: here}}})
 	}
 	return commands
+}
+
+// skipLostIDs returns the command that skips the ids that lost entries or an earlier takeover may have given out.
+// Clients remember the ids of topics, so these continue at a random distance. The ids of groups are known only to
+// nodes, and this one is the last. So they continue after the groups on its disk, which a damaged copy of the
+// metadata may lack.
+func (m *managed) skipLostIDs(r *Remains) metadata.SkipIDs {
+	const least, most = 1 << 24, 1 << 40
+	skip := metadata.SkipIDs{
+		Topic: metadata.TopicID(m.state.Counters().Topic + least + m.n.env.Entropy.Uint64()%most),
+		Group: m.n.journal.Born() + 1,
+	}
+	for i := range r.Copies {
+		skip.Group = max(skip.Group, r.Copies[i].Group+1)
+	}
+	return skip
 }
 
 // TakenOver returns the number of groups on this node for which TakeOver has ever been used.

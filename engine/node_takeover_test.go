@@ -272,3 +272,118 @@ func TestNamesOfLastCopies(t *testing.T) {
 		}
 	}
 }
+
+// given is what a cluster has given out, and clients remember.
+type given struct {
+	producer int64
+	topic    metadata.TopicID
+	epochs   []int32
+	replica  env.ReplicaID
+}
+
+// recoverAndUse lets a stopped node continue alone, writes to the topic, and stops the node again.
+func (h *host) recoverAndUse(topic string) (g given) {
+	w := h.w
+	w.t.Helper()
+	if _, err := h.takeOver(nil); err != nil {
+		w.t.Fatal(err)
+	}
+	h.start()
+	w.produce(topic, 0, "recovered")
+	h.do(func() { h.node.NewProducerID(0, func(id int64, _ engine.Code) { g.producer = id }) })
+	w.until(func() bool { return g.producer > 0 }, "producer id")
+	if h.node.Cluster() != nil {
+		g.topic = w.administer(metadata.CreateTopic{Name: "new", Partitions: 1, Factor: 1}).(metadata.TopicCreated).ID
+	}
+	for _, p := range h.node.Metadata([]string{topic}).Partitions {
+		g.epochs = append(g.epochs, p.LeaderEpoch)
+		g.replica = max(g.replica, p.Replica)
+	}
+	h.crash()
+	return g
+}
+
+// TestNothingRepeatsAfterASecondRecovery recovers two nodes from the same state, one right after the other.
+func TestNothingRepeatsAfterASecondRecovery(t *testing.T) {
+	const year = 365 * 24 * time.Hour
+	for _, clock := range []time.Duration{0, 57 * year, 200 * year} { // after 1970
+		for _, managed := range []bool{false, true} {
+			t.Run(fmt.Sprint(1970+int(clock/year), managed), func(t *testing.T) {
+				w := newWorld(t, 3, func(c *engine.Config) { c.Topology.Partitions[0].MinISR = 1 })
+				if managed {
+					w = newManaged(t, 3, nil)
+				}
+				for _, h := range w.nodes {
+					h.wallAhead = clock
+				}
+				w.formatAndStart()
+				if managed {
+					w.active(3)
+					w.administer(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3})
+				}
+				w.produce("t", 0, "before")
+				w.sleep(2 * time.Second)
+				w.eachOther(nil, (*host).crash)
+				first := w.nodes[0].recoverAndUse("t")
+				second := w.nodes[1].recoverAndUse("t")
+				if first.producer == second.producer || (managed && first.topic == second.topic) ||
+					first.epochs[0] <= 1 || first.epochs[0] >= second.epochs[0] || first.replica >= second.replica {
+					t.Errorf("the first recovery has given out %+v, and the second %+v", first, second)
+				}
+			})
+		}
+	}
+}
+
+// TestARecoveryRaisesTheEpochOfASingleReplica checks a partition that needs no takeover. Its directory may be a backup,
+// so clients may know later epochs.
+func TestARecoveryRaisesTheEpochOfASingleReplica(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	w.administer(metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{{1}}})
+	w.produce("a", 0, "before")
+	w.eachOther(nil, (*host).crash)
+	if got := w.nodes[0].recoverAndUse("a"); got.epochs[0] < 1<<16 {
+		t.Errorf("after the recovery there is %+v", got)
+	}
+	w.nodes[0].start()
+	if got := w.records("a", 0); !slices.Equal(got[:2], []string{"before", "recovered"}) {
+		t.Errorf("the records are %q", got)
+	}
+}
+
+func TestMinISRIsInForceAgainAfterARecovery(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	two := []metadata.Setting{{Key: metadata.MinISR, Value: 2}}
+	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3, Configs: two})
+	w.produce("a", 0, "before")
+	w.sleep(2 * time.Second)
+	w.eachOther(nil, (*host).crash)
+	last := w.nodes[0]
+	last.recoverAndUse("a")
+	last.start()
+	w.join()
+	w.join()
+	w.active(3)
+	w.move(groupOfA, 1, 4, 5)
+	w.settled("a", 1, 4, 5)
+	w.until(func() bool { return last.node.Metadata([]string{"a"}).Partitions[0].MinISR == 2 }, "min ISR of 2")
+}
+
+func TestARecoveryReadsEveryRecord(t *testing.T) {
+	w := withRecords(t, 3, 1, 2, 3)
+	w.eachOther(nil, (*host).crash)
+	w.nodes[0].rot()
+	sure := errors.New("not sure")
+	for h, want := range map[*host][]string{w.nodes[0]: {"a/0"}, w.nodes[1]: nil} {
+		if r, err := h.takeOver(sure); !errors.Is(err, sure) || !slices.Equal(r.Broken(), want) {
+			t.Errorf("node %d has %+v, %v", h.id, r, err)
+		}
+	}
+	if _, err := w.nodes[0].takeOver(nil); err != nil {
+		t.Errorf("the damage was accepted, but: %v", err)
+	}
+}

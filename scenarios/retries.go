@@ -61,8 +61,8 @@ func drawServices(s *cluster.Schedule, draw *sim.Rand) {
 	}
 }
 
-// drawForgetful makes some seeds managed clusters, whose controller reserves the producer ids. In some of the
-// others, logs soon forget producers that come back later.
+// drawForgetful makes some seeds managed clusters. In some of the others, logs soon forget producers that come back
+// later.
 func drawForgetful(s *cluster.Schedule, draw *sim.Rand) {
 	switch draw.Pick(4) {
 	case 0:

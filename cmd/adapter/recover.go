@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,8 +26,8 @@ func recoverCommand() *cobra.Command {
 
 This is the last resort. Run it on the stopped node that has the most data. All
 other nodes are given up, together with all data that exists only there. At
-first, the command only shows what this node has; it changes nothing until you
-add --accept-data-loss.
+first, the command only reads and checks all records, and shows what this node
+has; it changes nothing until you add --accept-data-loss.
 
 Afterwards, start the node with "adapter serve" and let new nodes join with
 "adapter node add". Never start the nodes again that were given up.
@@ -122,6 +123,13 @@ Everything that was acknowledged while this node was down or lagged behind is mi
 and changes of topics and nodes. UNSURE is the number of the newest records that may or may not
 have been acknowledged. They are kept.
 `)
+	showClock(out)
+}
+
+// showClock lets the user check the clock, from which a recovery takes its terms.
+func showClock(out io.Writer) {
+	fmt.Fprintf(out, "\nThis machine's clock shows %s. If that is wrong, correct it first.\n",
+		time.Now().UTC().Format("2006-01-02 15:04:05 MST"))
 }
 
 func showGivenUp(out io.Writer, r *engine.Remains) {

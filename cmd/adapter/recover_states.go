@@ -61,4 +61,5 @@ func showStates(out io.Writer, c *adapter.Config, r *engine.Remains) {
 Commands that were acknowledged while this node was down or lagged behind are missing. If several
 nodes are left, choose the one with the highest TERM, and then with the highest LAST ENTRY.
 `)
+	showClock(out)
 }

@@ -132,7 +132,7 @@ func recoverReleasedData(t *testing.T, binary string) {
 			if got := commandWorks(t, "", "consume", "text", "--partition", "1", "--from-beginning", "--to-end", "--server", last.Config.Listen); got != lines {
 				t.Errorf("%d bytes are left of %d", len(got), len(lines))
 			}
-			// In a managed cluster, the recovery has set min.insync.replicas to 1. In a static cluster,
+			// In a managed cluster, the partition has only one replica now, which is enough. In a static cluster,
 			// the topic still requires two in-sync replicas, so a second node has to return.
 			if !managed {
 				if err := os.RemoveAll(nodes[0].Config.Data); err != nil {

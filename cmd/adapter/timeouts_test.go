@@ -154,8 +154,7 @@ func TestEveryCommandEndsWhateverTheClusterDoes(t *testing.T) {
 	})
 	t.Run("a cluster without a controller", func(t *testing.T) {
 		allEnd(t, nodes[0].Config.Listen)
-		// The partition has a leader, so it accepts records, although no controller can assign
-		// producer ids.
+		// The partition has a leader, so it accepts records, although there is no controller.
 		if code, _, errs := execute("a line\n", "produce", untouched, "--timeout", "10s", "--server", nodes[0].Config.Listen); code != 0 {
 			t.Errorf("produce to a partition that has a leader: exit code %d, %s", code, errs)
 		}

@@ -55,6 +55,9 @@ const (
 	kindAddPartitionsRevised  kind = 23
 	kindReassignRevised       kind = 24
 	kindCancelReassignRevised kind = 25
+
+	kindPlaceAlone kind = 26
+	kindSkipIDs    kind = 27
 )
 
 // Command is a change of the state. Only types of this package implement it.
@@ -90,6 +93,8 @@ var bodies = [...]func(r *reader) Command{
 	kindCreateTopicGiven:   readCreateTopicGiven,
 	kindAlterTopicGiven:    readAlterTopicGiven,
 	kindEnableTransactions: func(*reader) Command { return EnableTransactions{} },
+	kindPlaceAlone:         readPlaceAlone,
+	kindSkipIDs:            readSkipIDs,
 
 	kindAddPartitionsRevised:  revised(readAddPartitions),
 	kindReassignRevised:       revised(readReassign),

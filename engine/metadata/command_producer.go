@@ -6,7 +6,7 @@ import (
 )
 
 // AllocateProducers allocates a block of producer ids. No id is allocated twice. The answer is of
-// type Producers.
+// type Producers. Only nodes of the release 0.8.0 and earlier propose it. Later ones draw random ids.
 type AllocateProducers struct{ Count uint32 }
 
 func (c AllocateProducers) kind() kind { return kindAllocateProducers }

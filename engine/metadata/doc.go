@@ -8,7 +8,7 @@
 // A State (state.go) is a value that never changes. State.Do (transaction.go) applies a Command to
 // it. It returns the next State and an Answer, or an *Error.
 //
-//	command_*.go          the commands: for nodes, topics, moves, producers, users, access rules and quotas
+//	command_*.go          the commands: for nodes, topics, moves, recoveries, users, access rules and quotas
 //	rules.go              judges what a command has changed, before it takes effect
 //	revised.go            the commands that have two versions
 //	node.go, topic.go,    parts of the state
@@ -196,6 +196,8 @@
 //	23 AddPartitions      as 9, revised
 //	24 Reassign           as 10, revised
 //	25 CancelReassign     as 11, revised
+//	26 PlaceAlone         group, node
+//	27 SkipIDs            topic id, group
 //
 // Settings with keys from 7 on need the kinds 14 and 15, because the first release does not know
 // these keys. It would decode and reject a command of kind 5 or 8 with such a key, while later

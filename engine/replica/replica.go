@@ -69,6 +69,7 @@ type Replica struct {
 	quiescence quiescence
 	comparison comparison
 	stop       stop
+	takeOverAt time.Duration // time before which TakeOver does not read the wall clock
 }
 
 // logMachine has the additional methods of a state machine that is a log.

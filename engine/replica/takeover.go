@@ -32,11 +32,11 @@ import (
 // continues at an index, a term and a replica id that the old members cannot have reached. The new
 // group ignores raft messages from old members, and tells them that they were removed. The logs of
 // the old members end before the new log begins. So an old member that comes back always gets a
-// snapshot.
+// snapshot. The term comes from the clock (takeover_term.go), and the replica id from the term. So both
+// differ between two takeovers from the same state.
 const (
-	takeOverBits  = 40      // low bits of an index, which count entries; the higher bits count takeovers
-	takeOverTerms = 1 << 16 // a takeover raises the term by this; old members never reach the new term
-	takeOverIDs   = 1 << 20 // a takeover raises the replica id by this, beyond the ids of old members
+	takeOverBits = 40      // low bits of an index, which count entries; the higher bits count takeovers
+	takeOverIDs  = 1 << 20 // a takeover raises the replica id by at least this, beyond the ids of old members
 )
 
 // Takeovers returns how many takeovers a group has had. The high bits of an index in the group's log
@@ -83,6 +83,7 @@ func (r *Replica) ReadAll(t *env.Task, rec journal.Recovered, silenced bool, uns
 	if rec.Blank {
 		return Copy{}, rec.Fenced
 	}
+	r.takeOverAt = r.now() + TakeOverPause
 	checkpoint, err := env.AwaitResult(t, r.machine.Open)
 	if err != nil {
 		return Copy{}, fmt.Errorf("machine: %w", err)
@@ -148,7 +149,7 @@ type Sole struct {
 	Learners []env.NodeID
 	// Commands are applied to the state machine before the group continues.
 	Commands [][]byte
-	// Term is a term that the group has had elsewhere. Its new terms are far higher than this one and its own.
+	// Term is a term that the group has had elsewhere. Its new terms are higher than this one and its own.
 	Term uint64
 	// Reason is the error that the journal stores for this node's old replica when TakeOver fences
 	// that replica. The node continues with a new replica id.
@@ -158,12 +159,16 @@ type Sole struct {
 // TakeOver makes this node the only voter of the group, as described by s. The result is durable
 // when TakeOver returns. If the process ends earlier, the next process can call ReadAll and TakeOver
 // again. After TakeOver, this Replica cannot be used any more. The next process must make a new one
-// with the returned id.
+// with the returned id. TakeOver first waits until TakeOverPause has passed since ReadAll.
 func (r *Replica) TakeOver(t *env.Task, s Sole) (env.ReplicaID, error) {
-	index, term := (r.applied>>takeOverBits+1)<<takeOverBits, max(r.term, s.Term)+takeOverTerms
-	id := max(r.members.Next, r.cfg.Self+1) + takeOverIDs
+	term, err := r.nextTerm(t, s.Term)
+	if err != nil {
+		return 0, err
+	}
+	index := (r.applied>>takeOverBits + 1) << takeOverBits
+	id := max(r.members.Next+takeOverIDs, r.cfg.Self+1+takeOverIDs, env.ReplicaID(term)*takeOverIDs)
 	j := r.cfg.Journal
-	err := catchPanic(func() error {
+	err = catchPanic(func() error {
 		r.machine.Apply(machine.Entry{Index: index, Term: term})
 		for _, c := range s.Commands {
 			index++
@@ -189,6 +194,27 @@ func (r *Replica) TakeOver(t *env.Task, s Sole) (env.ReplicaID, error) {
 		return 0, fmt.Errorf("checkpoint: %w", err)
 	}
 	return id, r.restartAs(t, id, checkpoint, s.Reason)
+}
+
+// nextTerm returns a term above all that the group has had, here or elsewhere.
+func (r *Replica) nextTerm(t *env.Task, elsewhere uint64) (uint64, error) {
+	if wait := r.takeOverAt - r.now(); wait > 0 {
+		t.Sleep(r.env.Clock, wait)
+	}
+	return termAfter(max(r.term, elsewhere), r.env.Clock.Wall())
+}
+
+// RaiseTerm is called instead of TakeOver if this replica is the only voter already. It raises the term in the same
+// way, because the directory may be an old copy, and changes nothing else.
+func (r *Replica) RaiseTerm(t *env.Task) error {
+	term, err := r.nextTerm(t, 0)
+	if err != nil {
+		return err
+	}
+	j, g := r.cfg.Journal, r.cfg.Group
+	state := journal.HardState{Term: term, Commit: j.Group(g).HardState.Commit}
+	t.Await(func(done func()) { j.Append(g, state, nil, done) })
+	return nil
 }
 
 // restartAs gives the replica a new id in the journal. The journal drops the replica's entries and

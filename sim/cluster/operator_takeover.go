@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
@@ -29,8 +30,8 @@ func (op *operator) beginTakeOver(f *Fault, targets []*host) {
 	op.takeOver(last, sim.NewRand(c.Schedule.Seed, "take-over", uint64(f.AtNs)))
 }
 
-// interruptedWithin is the longest time from the start of the operator's command until a power loss
-// interrupts it (see takeOver).
+// interruptedWithin is the longest time until a power loss interrupts the operator's command (see takeOver). It counts
+// from the start of the command, or from the end of its pause.
 const interruptedWithin = 20 * time.Millisecond
 
 // takeOver runs the operator's command that lets a node continue alone. If a power loss interrupts
@@ -47,7 +48,11 @@ func (op *operator) takeOver(h *host, draw *sim.Rand) {
 		})
 	})
 	if draw.Chance(1, 2) {
-		c.k.After(time.Duration(draw.Between(0, int64(interruptedWithin))), func() {
+		after := time.Duration(draw.Between(0, int64(interruptedWithin)))
+		if draw.Chance(2, 3) {
+			after += replica.TakeOverPause
+		}
+		c.k.After(after, func() {
 			if h.process == p && p.abort != nil {
 				c.probes.Reach(probes.TakeOverInterrupted)
 				h.machine.PowerLoss("any")
@@ -67,7 +72,7 @@ func (op *operator) endTakeOver(f *Fault, targets []*host) {
 }
 
 // takeOverWithin is how long the lost nodes stay off at most because the last node does not serve yet.
-const takeOverWithin = 10 * time.Second
+const takeOverWithin = 20 * time.Second
 
 // takingOver reports whether the lost nodes must stay off. Only the last node can tell them that they were given up, so
 // a majority of them would continue with the old history before it serves. The manual warns of that.

@@ -19,8 +19,10 @@ type Host struct {
 	// Mark replicates a marker in a partition, and calls `done` once. The result `ok` is also true if the
 	// partition was deleted.
 	Mark func(p Partition, m producer.Marker, done func(ok bool))
-	// NewProducerID calls `done` once, with an id that no producer has, or with -1.
+	// NewProducerID calls `done` once, with an id below 2^62 that no producer has, or with -1.
 	NewProducerID func(done func(id int64))
+	// Takeovers is how often the raft group has continued from a single copy (takeover.go).
+	Takeovers int
 	// NowMs returns the time of day in milliseconds since the Unix epoch.
 	NowMs func() int64
 	// EarliestMs returns a lower bound for the time of day, or 0 if none is known.
@@ -73,6 +75,9 @@ func (c *Coordinator) Do(command Command, done func(Answer)) {
 		done(Refused(InvalidTransactionTimeout))
 	default:
 		c.propose(command, func(a Answer) {
+			if a.Code == OK && c.forgetsOutdated(&command, a) {
+				a = Refused(ConcurrentTransactions)
+			}
 			j := c.work(command.ID)
 			if command.Kind != End || a.Code != OK || j == nil || len(j.unmarked) == 0 {
 				done(a)
@@ -103,7 +108,7 @@ func (c *Coordinator) replicateWithID(command Command, done func(Answer)) {
 			done(Refused(CoordinatorNotAvailable))
 			return
 		}
-		c.replicate(command, id, done)
+		c.replicate(command, c.stamped(id), done)
 	})
 }
 

@@ -8,7 +8,7 @@
 // and command.go encodes commands and answers. coordinator.go has the [Coordinator], which exists only on the
 // leader of the raft group. It proposes the requests of clients, and markers.go does what follows from the
 // state: it sends markers, and aborts transactions that take too long. room.go forgets ids that have expired, or
-// whose room a new one needs.
+// whose room a new one needs. takeover.go keeps epochs from repeating after the state was set back.
 //
 // Every decision is made when an entry is applied, and every request is an entry, also one that is
 // refused. So a leader has nothing to lose, and a deposed one cannot give a wrong answer.

@@ -166,7 +166,7 @@ func (c *logClient) newIDs(count int, then func()) {
 }
 
 // The first of the producer ids that clients choose while others get theirs from the cluster, and the first of
-// those that the method stray uses. The cluster gives out lower ones.
+// those that the method stray uses. Those of the cluster are random, so they hit neither.
 const (
 	chosenIDs = int64(1) << 61
 	strayIDs  = int64(1) << 62

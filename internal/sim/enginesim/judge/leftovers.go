@@ -43,7 +43,6 @@ var inProgress = map[string]string{
 	"engine.placement":         "settling",
 	"engine.produceWindow":     "routes posted turns",
 	"engine.load":              "stuck used",
-	"engine.producerIDs":       "waiting",
 	"engine.retention":         "trimming",
 	"engine.scrub":             "looking",
 	"engine.searches":          "waiting",

@@ -1,0 +1,39 @@
+package metadata_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
+)
+
+func TestPlaceAloneKeepsMinISR(t *testing.T) {
+	c := newCluster(t, "", "", "")
+	two := []metadata.Setting{{Key: metadata.MinISR, Value: 2}}
+	g := c.do(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3, Configs: two}).(metadata.TopicCreated).First
+	inForce := func(want int64, nodes ...env.NodeID) {
+		t.Helper()
+		p := c.Partition(g)
+		c.do(metadata.Settled{Group: g, Nodes: nodes, ConfigIndex: c.Version(), WishVersion: p.WishVersion})
+		if got, _ := c.ConfigsOf(c.Partition(g)).Get(metadata.MinISR); got != want || !slices.Equal(p.Wish, nodes) {
+			t.Errorf("on nodes %v, min.insync.replicas is %d, want %d", p.Wish, got, want)
+		}
+	}
+	c.refused(metadata.InvalidReplicaAssignment, metadata.PlaceAlone{Group: g, Node: 9}, "node 9")
+	c.do(metadata.PlaceAlone{Group: g, Node: 2})
+	inForce(1, 2)
+	c.do(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: []env.NodeID{2, 3}}}, Revised: true})
+	inForce(2, 2, 3)
+}
+
+func TestSkippedIDsAreNotGivenOut(t *testing.T) {
+	c := newCluster(t, "")
+	c.do(metadata.SkipIDs{Topic: 1 << 40, Group: 70})
+	c.do(metadata.SkipIDs{Topic: 5, Group: 5})
+	c.refused(metadata.InvalidRequest, metadata.SkipIDs{Topic: 1 << 63}, "cannot be skipped")
+	got := c.do(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 1}).(metadata.TopicCreated)
+	if got.ID != 1<<40 || got.First != 70 || c.Topic("a").ID != got.ID || !c.Deleted(7) {
+		t.Errorf("the new topic is %+v", got)
+	}
+}
