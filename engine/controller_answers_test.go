@@ -6,7 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
-// The schedule late-copy-of-a-command in scenarios/regressions shows what the answers are for.
+// TestALateCopyOfACommandIsNotExecuted shows what the answers are for.
 func TestTheControllerKeepsItsNewestAnswers(t *testing.T) {
 	var a answers
 	const count, size = 100, answersBytes / 10

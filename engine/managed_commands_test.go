@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -85,5 +86,33 @@ func TestElectPreferred(t *testing.T) {
 	w.until(func() bool { return code != engine.None }, "answer to an election")
 	if code != engine.UnknownTopicOrPartition {
 		t.Errorf("a partition that does not exist: %v", code)
+	}
+}
+
+func TestALateCopyOfACommandIsNotExecuted(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1})
+	controller, h, _ := w.roles()
+	var frames [][]byte
+	w.watch = func(from, to env.NodeID, _ env.Lane, frame []byte) {
+		if from == h.id && to == controller.id {
+			frames = append(frames, slices.Clone(frame))
+		}
+	}
+	for _, minISR := range []int64{1, 3} {
+		set := []metadata.Setting{{Key: metadata.MinISR, Value: minISR}}
+		if r := w.askVia(h, metadata.AlterTopic{Name: "a", Set: set}); r.Err != engine.None {
+			t.Fatal(r)
+		}
+		w.watch = nil
+	}
+	for _, frame := range frames {
+		controller.receive(h.id, frame)
+	}
+	w.sleep(time.Second)
+	if minISR, _ := controller.node.Cluster().Topic("a").Configs.Get(metadata.MinISR); minISR != 3 {
+		t.Errorf("min ISR has gone back to %d", minISR)
 	}
 }

@@ -59,17 +59,7 @@ func TestADeposedCoordinatorAnswers(t *testing.T) {
 	w := newManaged(t, 3, nil)
 	w.formatAndStart()
 	w.active(3)
-	var on *host
-	w.until(func() bool {
-		for _, h := range w.nodes {
-			h.do(func() { h.node.FindCoordinator("a", time.Second, func(env.NodeID) {}) })
-			if h.node.Coordinator("a") != nil {
-				on = h
-			}
-		}
-		w.sleep(100 * time.Millisecond)
-		return on != nil
-	}, "coordinator")
+	on := w.coordinatorOf("a")
 	var answers []groups.Code
 	on.do(func() {
 		on.node.Coordinator("a").Join(groups.JoinRequest{
@@ -94,20 +84,8 @@ func TestGroupsWithOldNamesAreFound(t *testing.T) {
 	w := newManaged(t, 3, nil)
 	w.formatAndStart()
 	w.active(3)
-	find := func(group string) (on *host) {
-		w.until(func() bool {
-			for _, h := range w.nodes {
-				h.do(func() { h.node.FindCoordinator(group, time.Second, func(env.NodeID) {}) })
-				if h.node.Coordinator(group) != nil {
-					on = h
-				}
-			}
-			w.sleep(100 * time.Millisecond)
-			return on != nil
-		}, "coordinator")
-		return on
-	}
-	on, codes := find(stored), []groups.Code(nil)
+	on := w.coordinatorOf(stored)
+	var codes []groups.Code
 	on.do(func() {
 		on.node.Coordinator(stored).Commit(groups.CommitRequest{Group: stored, Generation: -1, Offsets: []groups.Offset{{Topic: "t", Offset: 7}}},
 			func(all []groups.Code) { codes = all })
@@ -134,5 +112,70 @@ func TestGroupsWithOldNamesAreFound(t *testing.T) {
 	w.until(func() bool { return deleted >= 0 }, "deletion")
 	if deleted != groups.OK || c.Committed(stored) != nil {
 		t.Errorf("the deletion has the result %d, and leaves %+v", deleted, c.Committed(stored))
+	}
+}
+
+// coordinatorOf waits until a node coordinates the group, and returns it.
+func (w *world) coordinatorOf(group string) (on *host) {
+	w.until(func() bool {
+		for _, h := range w.nodes {
+			h.do(func() { h.node.FindCoordinator(group, time.Second, func(env.NodeID) {}) })
+			if h.node.Coordinator(group) != nil {
+				on = h
+			}
+		}
+		w.sleep(100 * time.Millisecond)
+		return on != nil
+	}, "coordinator")
+	return on
+}
+
+// The first rebalance of a group ends after three seconds. The coordinator hands over just before, between two ticks.
+func TestADeposedCoordinatorEndsNoRebalance(t *testing.T) {
+	w := newManaged(t, 3, func(c *engine.Config) { c.Tick = 500 * time.Millisecond })
+	w.formatAndStart()
+	w.active(3)
+	on := w.coordinatorOf("a")
+	w.sleep(15*time.Second + 250*time.Millisecond)
+	var answers []groups.Code
+	on.do(func() {
+		on.node.Coordinator("a").Join(groups.JoinRequest{
+			Group: "a", SessionMs: 10_000, ProtocolType: "consumer", Protocols: []groups.Protocol{{Name: "range"}},
+		}, func(r groups.JoinResponse) { answers = append(answers, r.Code) })
+	})
+	w.sleep(3*time.Second - 50*time.Millisecond)
+	on.do(func() {
+		on.node.TransferLeader(engine.GroupTopic, engine.GroupPartition("a"), on.id%3+1, func(engine.Code) {})
+	})
+	w.until(func() bool { return len(answers) > 0 }, "answer")
+	if answers[0] != groups.NotCoordinator {
+		t.Errorf("the member has got %v", answers)
+	}
+}
+
+// The commit times out on a stalled disk. The old offset is due before the commit is applied after all.
+func TestAnOffsetDoesNotExpireAfterACommitThatHasTimedOut(t *testing.T) {
+	w := newManaged(t, 1, func(c *engine.Config) {
+		c.OffsetRetention = time.Minute
+		c.RetentionEvery = time.Second
+	})
+	w.formatAndStart()
+	w.active(1)
+	h := w.coordinatorOf("a")
+	commit := func(offset int64) groups.Code {
+		r := groups.CommitRequest{Group: "a", Generation: -1, Offsets: []groups.Offset{{Topic: "t", Offset: offset}}}
+		return ask(t, h, func(done func([]groups.Code)) { h.node.Coordinator("a").Commit(r, done) })[0]
+	}
+	if code := commit(1); code != groups.OK {
+		t.Fatal(code)
+	}
+	w.sleep(50 * time.Second)
+	h.disk.Stall(w.k.Now() + int64(20*time.Second))
+	if commit(2) == groups.OK {
+		t.Fatal("the commit has not timed out")
+	}
+	w.sleep(20 * time.Second)
+	if g := h.node.Coordinator("a").Committed("a"); g == nil || len(g.Offsets) != 1 || g.Offsets[0].Offset != 2 {
+		t.Errorf("the group has %+v", g)
 	}
 }

@@ -113,3 +113,30 @@ func TestTheFilesOfADeletedTopicGoSlowlyAndHoldUpNothing(t *testing.T) {
 		})
 	}, "removal of all files")
 }
+
+// The replica takes no part in its group, which therefore cannot tell it that it was removed.
+func TestAnUnreadableReplicaOfAMovedPartitionIsRemoved(t *testing.T) {
+	w := newManaged(t, 4, nil)
+	w.formatAndStart()
+	w.active(4)
+	h := w.nodes[0]
+	w.place("a", w.nodes[1], w.nodes[2], h)
+	g := w.nodes[1].partition("a").Group
+	for range 20 {
+		w.produce("a", 0, "before")
+	}
+	w.loseIf(func(from, to env.NodeID, m wire.Message) bool { return m.Group == g && (from == h.id || to == h.id) })
+	w.move(g, 2, 3, 4)
+	w.settled("a", 2, 3, 4)
+	w.sleep(time.Second)
+	h.stopsWithin(t, 10*time.Second)
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, "journal/j-") {
+			h.disk.FailReads(name, 2048, 1024)
+		}
+	}
+	w.rewrite = nil
+	h.start()
+	w.until(func() bool { return h.traced(env.EventFenced) > 0 }, "fenced replica")
+	w.until(func() bool { return !h.hasDirectory(g) }, "removal of the replica's files")
+}

@@ -284,3 +284,34 @@ func waitsForLearner(t *testing.T, w *world) {
 		t.Errorf("the node is ready with %+v", s)
 	}
 }
+
+// The move lacks a node, so the learner gets no vote. Its node must be ready within the 30 s that a cluster may take to
+// recover, also if a request for a read index is lost.
+func TestANodeWaitsForTheVoteOfALearnerForLessThanHalfAMinute(t *testing.T) {
+	for _, losses := range []int{0, 1} {
+		w := newManaged(t, 5, nil)
+		w.formatAndStart()
+		w.active(5)
+		w.place("t", w.nodes[:3]...)
+		g := w.nodes[0].partition("t").Group
+		h := w.nodes[3]
+		w.nodes[4].crash()
+		w.move(g, 1, 4, 5)
+		w.sleep(3 * time.Second)
+		h.restart()
+		w.sleep(15 * time.Second)
+		w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
+			lost := losses > 0 && from == h.id && m.Group == g && m.Own != nil && m.Own.Kind == wire.ControlCommand
+			if lost {
+				losses--
+			}
+			return lost
+		})
+		if why := h.node.CatchingUp(); !strings.Contains(why, "t/0 (not in the in-sync set yet)") {
+			t.Fatalf("after 15 s: %q", why)
+		}
+		if w.sleep(14 * time.Second); h.node.CatchingUp() != "" || losses > 0 {
+			t.Errorf("after 29 s: %q, and %d requests remain to be lost", h.node.CatchingUp(), losses)
+		}
+	}
+}

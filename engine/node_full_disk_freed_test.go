@@ -199,3 +199,28 @@ func (w *world) withholdAfter(h *host, g env.GroupID, index uint64) {
 		return wire.AppendFrame(nil, &frame)
 	}
 }
+
+// The journal stores that the deletion is committed only with a later entry, so the next process does not know it.
+func TestRemovedFilesAreNoDamageAfterTheCommitOfTheDeletionIsForgotten(t *testing.T) {
+	shorttest.Skip(t)
+	w, g := newCrammedOne(t)
+	full := w.nodes[2]
+	full.disk.SetFull(true)
+	w.move(g+1, 1, 2, 4) // this takes the journal's last room, so that it cannot forget a group
+	w.until(func() bool { return !full.hasDirectory(g + 1) }, "end of the move")
+	w.sleep(3 * time.Second)
+	const metadataGroup = 1
+	deletion := full.node.Replica(metadataGroup).AppliedIndex() + 1
+	w.withholdAfter(full, metadataGroup, deletion)
+	w.administer(metadata.DeleteTopic{Name: "t"})
+	w.until(func() bool { return !full.hasDirectory(g) }, "end of the deletion")
+	full.crash()
+	full.events = nil
+	full.start()
+	w.sleep(time.Second)
+	for _, e := range full.events {
+		if e.Kind == env.EventDamaged {
+			t.Errorf("group %d: %s", e.Group, e.Text)
+		}
+	}
+}

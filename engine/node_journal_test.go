@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // smallJournal makes journal files so small that a few records fill many of them.
@@ -103,5 +104,30 @@ func TestRestartsDoNotGrowTheJournal(t *testing.T) {
 	w.sleep(time.Second)
 	if n, limit := h.journalFiles(), w.config(1).CheckpointFiles+2; n > limit {
 		t.Fatalf("%d journal files after 15 boots with a record each, want %d at most", n, limit)
+	}
+}
+
+func TestAFollowerWithASmallJournalTakesALargeAppendInParts(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) {
+		c.MaxBatchBytes = 16 << 10
+		c.Log.MaxBatchBytes = 16 << 10
+		if c.Node == 3 {
+			smallJournal(c)
+			c.Journal.MaxBytes = 8 * c.Journal.FileBytes
+			c.Journal.RetainBytes = 0
+		}
+	})
+	w.formatAndStart()
+	w.leader()
+	behind := w.nodes[2]
+	behind.crash()
+	const records = 100
+	for range records {
+		w.produce("t", 0, strings.Repeat("x", 10_000))
+	}
+	behind.start()
+	w.until(func() bool { return behind.node.Ready() && behind.partition("t").HighWatermark == records }, "records")
+	if behind.traced(env.EventSnapshot) > 0 {
+		t.Error("the follower has got a snapshot instead of the entries")
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
 // TestASnapshotWithoutRoomIsRemoved checks a replica that has received a snapshot, but has no room
@@ -41,4 +42,20 @@ func TestASnapshotWithoutRoomIsRemoved(t *testing.T) {
 		t.Error("it installed a snapshot")
 	}
 	w.until(func() bool { return len(behind.staged()) == 0 }, "end of what was staged")
+}
+
+// The files that the node has received for its first replica are removed with the directory of that replica.
+func TestAPartitionReturnsToANodeThatHadAPartOfItsSnapshot(t *testing.T) {
+	w, g := newTopicOnTwoNodes(t, 32<<10)
+	h := w.nodes[2]
+	w.move(g, 1, 2, 3)
+	w.until(func() bool { return len(h.staged()) > 3 }, "part of a snapshot")
+	w.administer(metadata.CancelReassign{Groups: []env.GroupID{g}})
+	w.until(func() bool { return !h.hasDirectory(g) }, "removal of the replica")
+	h.events = nil
+	w.move(g, 1, 2, 3)
+	w.until(func() bool { return h.failed != nil || h.traced(env.EventSnapshot) > 0 }, "snapshot")
+	if failures := h.traced(env.EventSnapshotFailed); failures > 0 || h.failed != nil {
+		t.Errorf("%d snapshots have failed, and the node has the error %v", failures, h.failed)
+	}
 }

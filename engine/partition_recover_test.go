@@ -1,7 +1,9 @@
 package engine_test
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -112,3 +114,76 @@ func TestAReplicaThatIsFencedWhileItWaitsForRoomIsReplaced(t *testing.T) {
 type full struct{ *wal.Log }
 
 func (full) Open(done func(machine.Checkpoint, error)) { done(machine.Checkpoint{}, env.ErrNoSpace) }
+
+// A log that has lost its checkpoint keeps its segments for a snapshot. But the leader sends entries, and then nothing
+// more is written.
+func TestOldSegmentsGoIfAReplicaCatchesUpWithoutASnapshot(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) {
+		smallFiles(c)
+		c.CheckpointBytes = 1 << 20
+	})
+	w.formatAndStart()
+	w.fill(t, 0, 40)
+	h := follower(w)
+	h.stopsWithin(t, 5*time.Second)
+	want := h.filesOf(1, ".log")
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, "groups/1/checkpoint-") {
+			h.disk.Rot(name, 70, 1)
+		}
+	}
+	h.start()
+	w.until(func() bool { return h.traced(env.EventReplica) > 0 }, "new replica")
+	w.whole(t)
+	w.sleep(5 * time.Second)
+	if h.traced(env.EventSnapshot) > 0 {
+		t.Fatal("the replica has got a snapshot")
+	}
+	if got := h.filesOf(1, ".log"); got != want {
+		t.Errorf("the node has %d segments, want %d", got, want)
+	}
+}
+
+func TestAReplicaOpensSoonAfterItsDiskHasRoomAgain(t *testing.T) {
+	noRoom := false
+	w := newWorld(t, 1, func(cfg *engine.Config) {
+		cfg.LostEvery = 10 * time.Second
+		made := *cfg
+		cfg.NewMachine = func(s engine.MachineSpec) machine.StateMachine {
+			if noRoom {
+				return full{newLog(&made, s)}
+			}
+			return newLog(&made, s)
+		}
+	})
+	w.formatAndStart()
+	h := w.leader()
+	noRoom = true
+	w.restartAll()
+	w.until(func() bool { return h.node.Ready() }, "start")
+	noRoom = false
+	if took := w.took(w.isWhole, "replica"); took == 0 || took > 3*time.Second {
+		t.Errorf("the replica has served after %v", took)
+	}
+}
+
+// The journal must fence all groups of the node. It can do so only if it knows them, even if there are none.
+func TestANodeWithoutReplicasStartsAfterItHasLostItsJournalFile(t *testing.T) {
+	w := newWorld(t, 4, func(c *engine.Config) {
+		p := &c.Topology.Partitions[0]
+		p.Replicas = p.Replicas[:3]
+	})
+	w.formatAndStart()
+	h := w.nodes[3]
+	w.until(func() bool { return h.node.Ready() }, "start")
+	h.crash()
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, "journal/j-") {
+			h.disk.LoseEntry(name)
+		}
+	}
+	h.start()
+	if w.sleep(5 * time.Second); !h.node.Ready() || h.failed != nil {
+		t.Errorf("the node does not start: %v", h.failed)
+	}
+}

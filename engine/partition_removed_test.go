@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
@@ -26,5 +28,25 @@ func TestALearnerOfTheMetadataAsksOftenWhetherItWasRemovedOnlyIfItsLeaderIsSilen
 		if w.sleep(20 * time.Second); questions == 0 || (questions > 10) != silent {
 			t.Errorf("it has asked %d times in 20 s; the leader was silent: %t", questions, silent)
 		}
+	}
+}
+
+// A learner never campaigns, so nobody would tell it that it was removed, as it is when an operator chooses a replica.
+func TestALearnerOfAStaticClusterAsksWhetherItWasRemoved(t *testing.T) {
+	w := newWorld(t, 3, smallFiles)
+	w.formatAndStart()
+	w.fill(t, 0, 5)
+	h := follower(w)
+	h.do(func() { engine.ReportDamage(h.node, 1, journal.ErrDamaged) })
+	w.until(func() bool { return h.traced(env.EventReplica) > 0 }, "new replica")
+	questions := 0
+	w.loseIf(func(from, to env.NodeID, m wire.Message) bool {
+		if from == h.id && m.Own != nil && m.Own.Kind == wire.ControlLeaving {
+			questions++
+		}
+		return to == h.id && m.Raft != nil
+	})
+	if w.sleep(10 * time.Second); questions == 0 || !h.partition("t").Learner {
+		t.Errorf("it has asked %d times, and is %+v", questions, h.partition("t"))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
 // staged returns the names of the files on a node's disk that were received but are not in use yet.
@@ -136,5 +137,48 @@ func TestAnOldLogIsVerifiedBeforeItBecomesTheOnlyCopy(t *testing.T) {
 	w.settled("t", 4)
 	if got := len(w.records("t", 0)); got < records {
 		t.Errorf("%d of %d records are left", got, records)
+	}
+}
+
+// The other nodes send no more pieces, so the transfer would end only after many timeouts.
+func TestARepairEndsWhenItsSegmentIsDeleted(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) {
+		smallFiles(c)
+		c.Ship.ReceiveBytes = 500
+		c.Ship.ChunkBytes = 100
+		c.ScrubBytes = 1 << 20
+		c.ScrubEvery = time.Second
+	})
+	w.formatAndStart()
+	w.fill(t, 0, 30)
+	w.sleep(3 * time.Second)
+	h := follower(w)
+	h.disk.Rot(h.file(t, "groups/1/", ".log"), 700, 5)
+	w.until(func() bool { return len(h.staged()) > 0 }, "repair")
+	w.loseIf(func(_, to env.NodeID, m wire.Message) bool { return to == h.id && m.Group == 1 && m.Raft == nil })
+	if r := w.leader().deleteRecords(t, 0, 25); r.Err != engine.None {
+		t.Fatal(r.Err)
+	}
+	if w.sleep(3 * time.Second); len(h.staged()) > 0 {
+		t.Errorf("the node still receives %v", h.staged())
+	}
+}
+
+// The node with the lower id is down. Each request to it would cost a timeout.
+func TestARepairAsksASilentNodeLast(t *testing.T) {
+	w := newWorld(t, 3, func(c *engine.Config) {
+		smallFiles(c)
+		c.ScrubBytes = 1 << 20
+		c.ScrubEvery = time.Second
+	})
+	w.formatAndStart()
+	w.fill(t, 0, 30)
+	h := w.nodes[2]
+	w.nodes[0].loop.Pause()
+	w.sleep(5 * time.Second)
+	h.disk.Rot(h.file(t, "groups/1/", ".log"), 700, 5)
+	w.until(func() bool { return h.traced(env.EventDamaged) > 0 }, "word of the damage")
+	if took := w.took(func() bool { return h.traced(env.EventRepaired) > 0 }, "repair"); took > 500*time.Millisecond {
+		t.Errorf("the repair has taken %v", took)
 	}
 }

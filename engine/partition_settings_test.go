@@ -135,3 +135,25 @@ func TestSettingsAfterAFailedTransfer(t *testing.T) {
 		t.Errorf("the log begins at %d in epoch %d, want a later start in epoch %d", s.LogStart, s.LeaderEpoch, before.LeaderEpoch)
 	}
 }
+
+// A node gives new metadata to all its partitions at most once a tick, so the second of two changes has to wait.
+func TestARaisedMinISRDoesNotWaitForATick(t *testing.T) {
+	w := newManaged(t, 3, func(c *engine.Config) {
+		c.Tick = 500 * time.Millisecond
+		c.ISRLag = time.Minute
+	})
+	w.formatAndStart()
+	w.active(3)
+	leader, second, behind := w.roles()
+	w.place("t", leader, second, behind)
+	w.produce("t", 0, "first")
+	g := leader.partition("t").Group
+	w.loseIf(func(_, to env.NodeID, m wire.Message) bool { return to == behind.id && m.Group == g })
+	for _, minISR := range []int64{1, 3} {
+		w.administer(metadata.AlterTopic{Name: "t", Set: []metadata.Setting{{Key: metadata.MinISR, Value: minISR}}})
+	}
+	leader.produce(t, batch("second")) // the partition looks at the metadata after it has applied an entry
+	if r := leader.produce(t, batch("third")); r.Err == engine.None {
+		t.Error("a record is acknowledged that only two replicas have")
+	}
+}

@@ -336,3 +336,34 @@ func TestAKilledNodeAnswersNothing(t *testing.T) {
 	h.node.Kill()
 	w.sleep(5 * time.Second)
 }
+
+// The log cannot be read at the start, so the node opens it again a second later. The stop has yet to close the
+// other log when the opening ends.
+func TestAStopSucceedsWhileAnUnreplicatedLogIsOpenedAgain(t *testing.T) {
+	for wait := time.Duration(0); wait < 3*time.Second; wait += 50 * time.Millisecond {
+		w := newWorld(t, 1, func(c *engine.Config) {
+			c.Topology.Partitions[0].Unreplicated = true
+			partitions(c, 2)
+		})
+		w.formatAndStart()
+		w.produce("t", 0, "a")
+		h := w.nodes[0]
+		h.stopsWithin(t, time.Second)
+		for _, name := range h.disk.Files() {
+			if strings.HasPrefix(name, "groups/1/checkpoint-") {
+				h.disk.FailReads(name, 0, h.disk.Size(name))
+			}
+		}
+		h.start()
+		w.until(func() bool { return h.node.Ready() }, "start")
+		if s := h.partition("t"); s.State != engine.StateOpening {
+			t.Fatalf("the log does not wait to be opened again: %+v", s)
+		}
+		h.disk.LiftFaults()
+		h.disk.SetSlow(100 * time.Millisecond)
+		w.sleep(wait)
+		if err := h.stop().end(t, w); err != nil {
+			t.Errorf("after %v: %v", wait, err)
+		}
+	}
+}

@@ -103,3 +103,13 @@ func TestANameWhoseSyncFailed(t *testing.T) {
 		t.Errorf("the log ended at %d and was served, after a power loss it ends at %d", end, l.log.EndOffset())
 	}
 }
+
+func TestANewStartIsReportedOnlyWhenItIsDurable(t *testing.T) {
+	l := filled(t)
+	l.log.Trim(10, func(int64, error) {})
+	l.until(func() bool { return l.log.StartOffset() == 10 })
+	l.end(int(diskmodel.LoseAll))
+	if start := l.again().log.StartOffset(); start != 10 {
+		t.Errorf("after a power loss, the log begins at %d", start)
+	}
+}

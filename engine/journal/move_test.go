@@ -378,3 +378,28 @@ func TestCommittedEntriesOfALongAppendAreNotMoved(t *testing.T) {
 		}
 	}
 }
+
+// Uncommitted entries keep the old files, and a file to which they could be moved would exceed the limit. They are
+// usually committed a moment later, and then need no move.
+func TestAMoveExceedsTheLimitOnlyWhenARefusedAppendHasWaited(t *testing.T) {
+	n := newNode(t, 1, tightConfig(), 2)
+	n.open()
+	n.settle()
+	n.j.Append(1, journal.HardState{Term: 1}, span(1, 46, 1, strings.Repeat("w", large)), func() {})
+	n.settle()
+	exceeded := false
+	n.fault = func(_, _ string) error {
+		exceeded = exceeded || n.excess() > 0
+		return nil
+	}
+	for _, waited := range []time.Duration{0, 2 * time.Second} {
+		n.now += waited
+		if n.j.Admit(journal.ProposedRecords, 4*n.cfg.FileBytes, journal.Neighbours{}) != journal.AtLimit {
+			t.Fatal("the journal is not at its limit")
+		}
+		n.j.ReleaseSurplus()
+		if n.settle(); exceeded != (waited > 0) {
+			t.Errorf("after %v, the journal has exceeded its limit: %t", waited, exceeded)
+		}
+	}
+}

@@ -129,3 +129,15 @@ func TestMessageTypesThatPeersMayNotSend(t *testing.T) {
 		}
 	}
 }
+
+// Below min ISR, the acknowledgement never comes, and a proposal in the queue keeps its group from becoming quiescent.
+func TestAProposalThatHasTimedOutIsForgottenOnceItIsApplied(t *testing.T) {
+	var w waiters
+	got := addWaiter(t, &w, 2, 10, time.Second)
+	w.expire(time.Minute)
+	w.apply(2, 10, machine.Result{}, 0)
+	w.acknowledge(9, ignore)
+	if len(*got) != 1 || w.len() != 0 {
+		t.Errorf("outcome %+v, and %d proposals wait; want one timeout, and none", *got, w.len())
+	}
+}

@@ -549,3 +549,20 @@ func TestCloseDuringACompaction(t *testing.T) {
 		(&busyReplica{process: next}).onlyNeededFiles(uint64(steps))
 	}
 }
+
+func TestNoPauseFollowsAPlanWhoseSegmentsWereTrimmed(t *testing.T) {
+	c := overwritten(t)
+	p := c.replicas[0]
+	p.apply(c.h, uint64(len(c.h)))
+	plan := p.log.NextCompaction(c.nowMs, c.nowMs, wal.CompactionSettings{})
+	c.put(wal.AppendTrimCommand(nil, 10))
+	c.put(plan)
+	c.put([]byte{4, 1}) // end the segment
+	c.put1(3000, "other", "newer value")
+	p.apply(c.h, uint64(len(c.h)))
+	p.until(func() bool { return !p.log.Compacting() })
+	p.steps(1000)
+	if p.log.NextCompaction(c.nowMs, c.nowMs, wal.CompactionSettings{}) == nil {
+		t.Error("the log makes no plan for the segment that is left")
+	}
+}

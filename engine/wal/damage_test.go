@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
@@ -282,5 +283,22 @@ func TestSegmentsWithoutARecord(t *testing.T) {
 	p.until(func() bool { return err != nil })
 	if !errors.Is(err, wal.ErrDamaged) {
 		t.Errorf("formatted: %v", err)
+	}
+}
+
+// Readers stop at the damage, so they cannot read the batches that are appended behind it either.
+func TestTheDamageOfAGrowingSegmentReachesToItsEnd(t *testing.T) {
+	h := history{}
+	for i := range 4 {
+		h = append(h, machine.Entry{Index: uint64(i + 1), Term: 1, Data: wal.AppendBatchCommand(nil, batch(i, 1, 10))})
+	}
+	d, p := fresh(t, 1, 1)
+	p.apply(h, 2)
+	p.checkpoint("")
+	d.names[p.log.Segments()[0].Name].data[70] ^= 8
+	p.scrub()
+	p.apply(h, 4)
+	if bad := p.log.Bad(); len(bad) != 1 || bad[0].End != 4 {
+		t.Errorf("the damaged files are %+v, want one that ends at 4", bad)
 	}
 }

@@ -300,3 +300,21 @@ func TestReadsOfBytesThatWaitForSpace(t *testing.T) {
 		p.kill()
 	}
 }
+
+// The sender leaves out the segments that the log has, also those whose bytes still wait for room.
+func TestASnapshotIsRefusedIfAKeptSegmentHasNoRoom(t *testing.T) {
+	h := makeHistory(31, 120)
+	_, m, source := donor(t, h)
+	_, p := fresh(t, 5, 4096)
+	p.mount.full = true
+	p.apply(h, 60)
+	p.steps(1000)
+	p.mount.full = false // the log has not noticed yet
+	asked := map[string]bool{}
+	if !p.log.Keeps(m)[0] {
+		t.Fatal("the log does not have the first segment")
+	}
+	if _, err := p.restore(m, watched{source, asked}); !errors.Is(err, env.ErrNoSpace) || asked[m.Files[0].Name] {
+		t.Errorf("the error is %v, and the log has asked for %v", err, asked)
+	}
+}

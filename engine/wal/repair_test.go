@@ -598,3 +598,31 @@ func TestReadersOfAClosedLogAreAnswered(t *testing.T) {
 		p.until(func() bool { return len(answers) == 3 })
 	}
 }
+
+// A repair has given a good file the name of the active segment, and has then failed to sync the directory. The next
+// process repeats the repair in place.
+func TestARepeatedRepairMakesTheNameOfItsSegmentDurable(t *testing.T) {
+	want := reference(t, makeHistory(21, 120)[:100])
+	d := worn(t, 1)
+	_, active := d.files(t)
+	damaged := *d.names[active]
+	damaged.data = make([]byte, len(damaged.data))
+	damaged.durable = damaged.data
+	d.durable[active] = &damaged
+	empty := *d.names[active]
+	empty.data = nil
+	d.names["groups/7/repairing-"+strings.TrimSuffix(strings.TrimPrefix(active, "groups/7/"), ".log")] = &empty
+
+	p := start(t, d, 4096)
+	p.mustOpen()
+	if err := p.repair(p.log.Bad()[0], filesOf(want.content())); err != nil {
+		t.Fatal(err)
+	}
+	p.kill()
+	d.powerLoss(loseAll)
+	p = start(t, d, 4096)
+	p.mustOpen()
+	if p.scrub(); len(p.log.Bad()) > 0 {
+		t.Errorf("the power loss has brought back %+v", p.log.Bad())
+	}
+}
