@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,28 @@ import (
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
+
+// runSaved runs the schedule in a file with its scenario.
+func runSaved(t *testing.T, file string) *cluster.Result {
+	t.Helper()
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := cluster.ParseSchedule(b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sc, err := scenarios.Lookup(s.Scenario)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := scenarios.Run(sc, s, cluster.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
 
 // In this schedule, node 3 is elected while its replica of the metadata waits five seconds for a repair.
 func TestALeaderWithoutMetadataHandsOver(t *testing.T) {

@@ -75,12 +75,6 @@ step_mutants() {
   }
 }
 
-# Each saved schedule still fails if its bug is planted.
-step_regressions() {
-  LOCKSTEP_LONG=1 go_test -count=1 -v -run RegressionsFindTheirBugs ./scenarios
-  all_reached
-}
-
 # These tests also build the simulator with bugs.
 step_mutate() {
   LOCKSTEP_LONG=1 go_test -count=1 -v -run 'Mutate|GitBisect' ./sim/cli

@@ -13,8 +13,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
-// TestRegressionCompiles vets and runs generated tests as if they were in
-// scenarios/regressions, without writing files there.
+// TestRegressionCompiles vets and runs generated tests as if they were in scenarios/ledger, a folder without Go files.
+// It writes no files there.
 func TestRegressionCompiles(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
@@ -44,7 +44,7 @@ func TestRegressionCompiles(t *testing.T) {
 		if err := os.WriteFile(file, b, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		replace[filepath.Join(root, "scenarios", "regressions", filepath.Base(file))] = file
+		replace[filepath.Join(root, "scenarios", "ledger", filepath.Base(file))] = file
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
@@ -55,7 +55,8 @@ func TestRegressionCompiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	vet := shorttest.ChooseLong("-vet=off", "-vet=all") // vet would also analyse all that the tests import
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", path, vet, "-count=1", "-run", "IsrAccuracySeed[012]$", "./scenarios/regressions")
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", path, vet, "-count=1",
+		"-run", "IsrAccuracySeed[012]$", "./scenarios/ledger")
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

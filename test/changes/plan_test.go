@@ -43,11 +43,10 @@ func chosen(t *testing.T, files map[string]string) string {
 
 func TestMarkdownStartsNoBenchmarkAndNoPlantedBugs(t *testing.T) {
 	files := map[string]string{
-		"docs/reference/performance.md":   "",
-		"scenarios/mutants/README.md":     "",
-		"scenarios/regressions/README.md": "",
-		"test/realbugs/README.md":         "",
-		"test/rivals/README.md":           "",
+		"docs/reference/performance.md": "",
+		"scenarios/mutants/README.md":   "",
+		"test/realbugs/README.md":       "",
+		"test/rivals/README.md":         "",
 	}
 	if got := chosen(t, files); got != "" {
 		t.Errorf("Markdown alone starts %s", got)

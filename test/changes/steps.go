@@ -127,11 +127,6 @@ var steps = []step{
 		code: []string{"*.go", "adapter/", "engine/", "proto/", "internal/embedded/", "internal/replicated/", "internal/stable/"},
 	},
 	{
-		name: "regressions",
-		own:  []string{"scenarios/regressions/", "scenarios/regressions*.go"},
-		code: []string{"engine/", "sim/cluster/", "internal/sim/world/", "internal/sim/enginesim/view/", "internal/sim/enginesim/judge/", "internal/sim/enginesim/rehearsal/", "internal/sim/enginesim/clients/", "checker/"},
-	},
-	{
 		name: "mutate",
 		own:  []string{"sim/*/mutate*.go", "sim/*/bisect*.go"},
 	},
