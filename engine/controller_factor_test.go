@@ -33,7 +33,8 @@ func TestPartitionsOfAReassignedTopicWaitForOldNodes(t *testing.T) {
 	w.administer(metadata.AlterTopic{Name: "t", Set: []metadata.Setting{{Key: metadata.MinISR, Value: 2}}})
 
 	w.administer(metadata.AddPartitions{Name: "plain", Total: 2})
-	add, missing := metadata.AddPartitions{Name: "t", Total: 2}, fmt.Sprintf("nodes [%d] have not reported", old.id)
+	add := metadata.AddPartitions{Name: "t", Total: 2}
+	missing := fmt.Sprintf("nodes [%d] have not reported", old.id)
 	w.refused(add, missing)
 	w.refused(metadata.AddPartitions{Name: "t", Total: 2, Placement: [][]env.NodeID{{1}}}, missing)
 	if next, r := w.leader().node.Rehearse(add); next != nil || !strings.Contains(r.Text, missing) {
@@ -55,11 +56,13 @@ func TestPartitionsAreAddedRightBehindAMove(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, _ := withOldNode(t, lacking)
 			w.administer(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 1})
-			h, move := w.leader(), w.toThreeReplicas("t")
+			h := w.leader()
+			move := w.toThreeReplicas("t")
 			var added *engine.AdminResponse
 			h.do(func() {
 				h.node.Administer(move, 0, func(engine.AdminResponse) {})
-				h.node.Administer(metadata.AddPartitions{Name: "t", Total: 2}, 0, func(r engine.AdminResponse) { added = &r })
+				add := metadata.AddPartitions{Name: "t", Total: 2}
+				h.node.Administer(add, 0, func(r engine.AdminResponse) { added = &r })
 			})
 			w.until(func() bool { return added != nil && len(w.targetsOf("t", 0)) == 3 }, "both commands")
 			if lacking == announce.RevisedCommands {

@@ -63,7 +63,7 @@ func (m *managed) shortened(c metadata.Command) metadata.Command {
 // versioned chooses the version of a command that has two. The first one serves wherever it does the same, so that it
 // works while a node is down or runs an older program.
 func (m *managed) versioned(c metadata.Command) metadata.Command {
-	revised := m.current().NeedsRevised(c) || m.mayGoWrong(c) && m.n.EveryNodeKnows(announce.RevisedCommands)
+	revised := m.current().NeedsRevised(c) || (m.mayGoWrong(c) && m.n.EveryNodeKnows(announce.RevisedCommands))
 	return metadata.WithVersion(c, revised)
 }
 

@@ -34,7 +34,8 @@ func awaitListed(t *testing.T, n *live.Node, topic, partitions, replicas string)
 // partitionsFollowAReassignment adds a partition to a topic that was reassigned from one replica to three. While a node
 // runs the release, today's command and today's Kafka ports must refuse that, whichever node is the controller.
 func (k *kafkaUse) partitionsFollowAReassignment(step int, upgraded bool) {
-	t, topic := k.t, fmt.Sprint("reassigned-", step)
+	t := k.t
+	topic := fmt.Sprint("reassigned-", step)
 	t.Helper()
 	o := &operator{t: t, nodes: k.nodes}
 	for _, line := range []string{"topic create %s --replicas 1", "partition reassign %s --to 1,2,3"} {

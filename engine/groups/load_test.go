@@ -43,8 +43,10 @@ func (d anyValues) member() Member {
 func (d anyValues) difference() difference {
 	partition := func() Partition { return Partition{uint64(d.number()), int32(d.number())} }
 	m := &Consumer{ID: d.name(), Target: several(d, partition)}
-	m.Names, m.Epoch = several(d, d.name), int32(d.number())
-	m.Assigned, m.Revoking = several(d, partition), several(d, partition)
+	m.Names = several(d, d.name)
+	m.Epoch = int32(d.number())
+	m.Assigned = several(d, partition)
+	m.Revoking = several(d, partition)
 	m.date(&Current{})
 	return difference{byte(d.IntN(2 * gone)), m}
 }
@@ -52,7 +54,8 @@ func (d anyValues) difference() difference {
 func (d anyValues) command() command {
 	switch d.IntN(8) {
 	case 0:
-		return put{&Group{ID: d.name(), Protocol: d.name(), Generation: int32(d.number()), Members: several(d, d.member)}}
+		members := several(d, d.member)
+		return put{&Group{ID: d.name(), Protocol: d.name(), Generation: int32(d.number()), Members: members}}
 	case 1:
 		return commit{d.name(), d.number(), several(d, d.offset)}
 	case 2:
@@ -65,7 +68,9 @@ func (d anyValues) command() command {
 		permit := producer.Permit{Coordinator: d.Uint64N(3), Index: d.Uint64N(50)}
 		return hold{d.name(), Transactional{d.Int64N(2), 0, permit}, several(d, d.offset)}
 	case 6:
-		return mark{producer.Marker{Coordinator: d.Uint64N(3), Index: d.Uint64N(50), ProducerID: d.Int64N(2), Commit: d.flag()}}
+		return mark{producer.Marker{
+			Coordinator: d.Uint64N(3), Index: d.Uint64N(50), ProducerID: d.Int64N(2), Commit: d.flag(),
+		}}
 	default:
 		return &reshape{group: d.name(), id: d.Uint64N(3), after: d.Uint64N(3), members: several(d, d.difference)}
 	}
@@ -73,13 +78,15 @@ func (d anyValues) command() command {
 
 // transaction returns a command of the transaction coordinator, mostly from the producer that may write.
 func (d anyValues) transaction(s *State) []byte {
+	partition := func() transactions.Partition { return transactions.Partition{Topic: uint64(d.number())} }
 	c := transactions.Command{
 		Kind: transactions.Kind(1 + d.IntN(6)), ID: d.name(), Producer: transactions.Nobody, NowMs: d.number(),
-		TimeoutMs: int32(d.number()), Commit: d.flag(), NewEpoch: d.flag(), Spare: d.number(), FirstEpoch: int16(d.number()),
-		Partitions: several(d, func() transactions.Partition { return transactions.Partition{Topic: uint64(d.number())} }),
+		TimeoutMs: int32(d.number()), Commit: d.flag(), NewEpoch: d.flag(), Spare: d.number(),
+		FirstEpoch: int16(d.number()), Partitions: several(d, partition),
 	}
 	if t := s.transactions.Find(c.ID); t != nil && d.IntN(5) > 0 {
-		c.Producer, c.Since = t.Producer, t.Since
+		c.Producer = t.Producer
+		c.Since = t.Since
 	}
 	return c.Encode()
 }
@@ -90,7 +97,8 @@ func TestWhateverIsCommittedLoads(t *testing.T) {
 	versions := map[byte]bool{}
 	for seed := range uint64(200) {
 		d := anyValues{rand.New(rand.NewPCG(seed, 0))}
-		kept, loaded := NewState(), NewState()
+		kept := NewState()
+		loaded := NewState()
 		for index := range uint64(100) {
 			entry, _ := encode([]change{{command: d.command()}}, math.MaxInt)
 			if d.IntN(3) == 0 {
@@ -100,12 +108,14 @@ func TestWhateverIsCommittedLoads(t *testing.T) {
 				entry[d.IntN(len(entry))] = byte(d.IntN([]int{4, 256}[d.IntN(2)]))
 			}
 			e := machine.Entry{Index: index + 1, Data: entry}
-			one, other := kept.Apply(e), loaded.Apply(e)
+			one := kept.Apply(e)
+			other := loaded.Apply(e)
 			saved := kept.Save(nil)
 			if !bytes.Equal(one.Data, other.Data) || !bytes.Equal(loaded.Save(nil), saved) {
 				t.Fatalf("seed %d: the states differ after the entry %x", seed, entry)
 			}
-			loaded, versions[saved[0]] = NewState(), true
+			loaded = NewState()
+			versions[saved[0]] = true
 			err := loaded.Load(saved)
 			if err != nil || !bytes.Equal(loaded.Save(nil), saved) || loaded.Fingerprint() != kept.Fingerprint() {
 				t.Fatalf("seed %d: the state after the entry %x does not load as it was: %v", seed, entry, err)

@@ -36,7 +36,7 @@ var goldenCommands = []struct {
 	{"010de807", metadata.AllocateProducers{Count: 1000}},
 	{"0116", metadata.EnableTransactions{}},
 	{"01170174071000", metadata.AddPartitions{Name: "t", ID: 7, Total: 8, Revised: true}},
-	{"011801" + "02010300", metadata.Reassign{Moves: []metadata.Move{{Group: 2, Nodes: []env.NodeID{3}}}, Revised: true}},
+	{"011801" + "02010300", moveTo(2, 3)},
 	{"01190102", metadata.CancelReassign{Groups: []env.GroupID{2}, Revised: true}},
 	{"010e0174" + "0206" + "00" + "02" + "0704" + "0a00" + "00", metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3, Configs: []metadata.Setting{{Key: metadata.CleanupPolicy, Value: metadata.PolicyCompact}, {Key: metadata.MinCompactionLagMs, Value: 0}}}},
 	{"010f017407" + "0108c0843d" + "00", metadata.AlterTopic{Name: "t", ID: 7, Set: []metadata.Setting{{Key: metadata.MinDirtyRatio, Value: 500_000}}}},

@@ -222,7 +222,9 @@ func (c DeleteTopic) apply(t *transaction) (Answer, *Error) {
 		return nil, bad
 	}
 	next := *topic
-	next.Deleting, next.alive, next.Factor = true, next.left, 0
+	next.Deleting = true
+	next.alive = next.left
+	next.Factor = 0
 	t.putTopic(&next)
 	for p := range t.Partitions(topic) {
 		t.stopCounting(p)
@@ -410,7 +412,8 @@ func (c AddPartitions) apply(t *transaction) (Answer, *Error) {
 	}
 	factor := topic.Factor
 	if !c.Revised {
-		factor, t.unjudged = topic.FirstFactor, true
+		factor = topic.FirstFactor
+		t.unjudged = true
 	}
 	var targets [][]env.NodeID
 	switch {
@@ -419,7 +422,8 @@ func (c AddPartitions) apply(t *transaction) (Answer, *Error) {
 	case len(c.Placement) != more:
 		bad = reject(InvalidReplicaAssignment, "topic %s grows by %d partitions, and the placement has %d: give one list of nodes for each new partition", c.Name, more, len(c.Placement))
 	default:
-		targets, bad = c.Placement, t.checkPlacement(c.Name, has, factor, c.Placement)
+		targets = c.Placement
+		bad = t.checkPlacement(c.Name, has, factor, c.Placement)
 	}
 	if bad != nil {
 		return nil, bad

@@ -96,7 +96,8 @@ func (d *decoder) configs() Configs {
 func (d *decoder) allNodes() {
 	last := env.NodeID(0)
 	for range d.Count(MaxNodes) {
-		id, state := env.NodeID(d.UpTo(MaxNodeID)), NodeState(d.Byte())
+		id := env.NodeID(d.UpTo(MaxNodeID))
+		state := NodeState(d.Byte())
 		n := Node{id, d.Text(MaxText), d.Text(MaxText), d.Uvarint(), d.Uvarint(), state}
 		d.need(id > last, "node %d follows %d", id, last)
 		d.need(state >= Joining && state <= Gone, "node %d: state %d", id, state)
@@ -136,7 +137,8 @@ func (d *decoder) topic() *Topic {
 		t.Token = d.token()
 	}
 	t.Deleting, t.Unreplicated, t.Groups = flags&topicDeleting != 0, flags&topicUnreplicated != 0, flags&topicGroups != 0
-	t.Created, t.FirstFactor = d.UpTo(d.t.version), int(d.UpTo(MaxFactor))
+	t.Created = d.UpTo(d.t.version)
+	t.FirstFactor = int(d.UpTo(MaxFactor))
 	t.Configs, t.ConfigVersion = d.configs(), d.UpTo(d.t.version)
 	t.runs = list(&d.reader, MaxPartitions, func() run {
 		return run{env.GroupID(d.Uvarint()), int(d.UpTo(MaxPartitions))}

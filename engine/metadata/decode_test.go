@@ -74,7 +74,7 @@ func TestDecodeRefusesContradictions(t *testing.T) {
 		"topic t is there twice":               topic(2, func(t *Topic) { t.Name, t.Deleting = "t", false }),
 		"topic t: the replication factor is 0": topic(1, func(t *Topic) { t.FirstFactor = 0 }),
 		"topic t is unreplicated":              topic(1, func(t *Topic) { t.Unreplicated = true }),
-		"is unreplicated, and moves":           topic(2, func(t *Topic) { t.Unreplicated, t.FirstFactor = true, 1 }),
+		"is unreplicated, and moves":           topic(2, func(t *Topic) { t.Unreplicated = true; t.FirstFactor = 1 }),
 		"groups out of order":                  topic(1, func(t *Topic) { t.runs = []run{{2, 1}, {3, 1}} }),
 		"groups beyond the next, 5":            topic(1, func(t *Topic) { t.runs = []run{{2, 4}} }),
 		"topic t has no partitions":            topic(1, func(t *Topic) { t.runs = nil }),

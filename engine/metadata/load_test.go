@@ -31,14 +31,16 @@ func TestWhateverIsCommittedLoads(t *testing.T) {
 			c.do(metadata.CreateTopic{Name: "u" + string(rune('a'+c.Counters().Topic)), Partitions: 1, Factor: 2})
 		}
 		c.do(metadata.CreateTopic{Name: "t", Partitions: 2, Factor: 1})
-		kept, restored := metadata.NewMachine(c.State), metadata.NewMachine(c.State)
+		kept := metadata.NewMachine(c.State)
+		restored := metadata.NewMachine(c.State)
 		for index := c.Version() + 1; index < 400; index++ {
 			data := metadata.AppendCommand(nil, goldenCommands[draw.IntN(len(goldenCommands))].command)
 			for range min(draw.IntN(3), len(data)-2) {
 				data[2+draw.IntN(len(data)-2)] = byte(draw.IntN([]int{4, 10, 256}[draw.IntN(3)]))
 			}
 			before := kept.State()
-			one, other := kept.Apply(index, data), restored.Apply(index, data)
+			one := kept.Apply(index, data)
+			other := restored.Apply(index, data)
 			if !bytes.Equal(one.Data, other.Data) || kept.Fingerprint() != restored.Fingerprint() {
 				t.Fatalf("seed %d: the machines differ after the command %x", seed, data)
 			}

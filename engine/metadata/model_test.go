@@ -144,7 +144,8 @@ func (m *model) dump() string {
 	var moving []uint64
 	for _, id := range slices.Sorted(maps.Keys(m.topics)) {
 		t := m.topics[id]
-		fmt.Fprintf(&b, "topic %d %s %v %v created %d factor %d now %d configs %v at %d partitions %d\n", id, t.name, t.deleting, t.alone, t.created, t.factor, t.factorNow(), t.configs, t.configured, len(t.parts))
+		fmt.Fprintf(&b, "topic %d %s %v %v created %d factor %d now %d configs %v at %d partitions %d\n",
+			id, t.name, t.deleting, t.alone, t.created, t.factor, t.factorNow(), t.configs, t.configured, len(t.parts))
 		for i, p := range t.parts {
 			if p != nil {
 				fmt.Fprintf(&b, " %d group %d wish %v at %d before %v tried %v settled %d dropped %v genesis %v\n", i, p.group, p.target, p.targetVersion, p.before, p.tried, p.settled, p.dropped, p.genesis)
@@ -173,7 +174,9 @@ func dumpState(s *metadata.State) string {
 		for _, c := range t.Configs.List() {
 			configs[c.Key] = c.Value
 		}
-		fmt.Fprintf(&b, "topic %d %s %v %v created %d factor %d now %d configs %v at %d partitions %d\n", t.ID, t.Name, t.Deleting, t.Unreplicated, t.Created, t.FirstFactor, t.Factor, configs, t.ConfigVersion, t.Partitions())
+		fmt.Fprintf(&b, "topic %d %s %v %v created %d factor %d now %d configs %v at %d partitions %d\n",
+			t.ID, t.Name, t.Deleting, t.Unreplicated, t.Created, t.FirstFactor, t.Factor,
+			configs, t.ConfigVersion, t.Partitions())
 		for p := range s.Partitions(t) {
 			fmt.Fprintf(&b, " %d group %d wish %v at %d before %v tried %v settled %d dropped %v genesis %v\n", p.Number, p.Group, p.Wish, p.WishVersion, p.Before, p.Tried, p.Settled, p.Dropped, p.Genesis)
 		}

@@ -225,7 +225,8 @@ func (m *model) grow(index uint64, c metadata.AddPartitions, after *metadata.Sta
 	if t == nil {
 		return metadata.UnknownTopicOrPartition
 	}
-	more, factor := int(c.Total)-len(t.parts), t.factor
+	more := int(c.Total) - len(t.parts)
+	factor := t.factor
 	if c.Revised {
 		factor = t.factorNow()
 	}
@@ -256,7 +257,8 @@ func (m *model) movable(g env.GroupID, nodes []env.NodeID, revised bool) (p *mPa
 		return nil, metadata.UnknownTopicOrPartition
 	case nodes == nil:
 		return p, 0
-	case t.alone && !slices.Equal(nodes, p.target), len(nodes) > 9, !revised && int64(len(nodes)) < t.configs[metadata.MinISR],
+	case t.alone && !slices.Equal(nodes, p.target), len(nodes) > 9,
+		!revised && int64(len(nodes)) < t.configs[metadata.MinISR],
 		!m.fit(nodes, slices.Concat(p.target, p.before)):
 		return nil, metadata.InvalidReplicaAssignment
 	}
@@ -288,7 +290,8 @@ func (m *model) reassign(index uint64, c metadata.Reassign) int16 {
 		return metadata.InvalidRequest
 	}
 	var todo []func()
-	seen, weakens := map[env.GroupID]bool{}, false
+	seen := map[env.GroupID]bool{}
+	weakens := false
 	for _, mv := range c.Moves {
 		if seen[mv.Group] {
 			return metadata.InvalidRequest

@@ -5,7 +5,8 @@ package metadata
 // min.insync.replicas than it was, so one that has too few replicas can still be moved and repaired.
 func (t *transaction) judge(before *State) *Error {
 	for _, g := range t.touched {
-		p, was := t.Partition(g), before.Partition(g)
+		p := t.Partition(g)
+		was := before.Partition(g)
 		if t.lacks(p) > before.lacks(was) {
 			return t.tooFewReplicas(p, was, before.TopicByID(p.Topic))
 		}
@@ -24,7 +25,8 @@ func (s *State) lacks(p *Partition) int {
 // tooFewReplicas explains a refusal by what the command has changed. The partition and the topic from before the
 // command are nil if it has created them.
 func (s *State) tooFewReplicas(p, was *Partition, topicWas *Topic) *Error {
-	topic, has := s.TopicByID(p.Topic), p.fewestReplicas()
+	topic := s.TopicByID(p.Topic)
+	has := p.fewestReplicas()
 	least := topic.minISR()
 	switch {
 	case topicWas == nil:
@@ -36,8 +38,9 @@ func (s *State) tooFewReplicas(p, was *Partition, topicWas *Topic) *Error {
 	case p != was:
 		return s.tooFewNodes(p, has)
 	case p.Moving():
-		return reject(InvalidConfig, "topic %s: %s is %d, but partition %d has only %d replicas until its reassignment is "+
-			"done: lower it, or reassign the partition to more nodes", topic.Name, MinISR, least, p.Number, has)
+		return reject(InvalidConfig, "topic %s: %s is %d, but partition %d has only %d replicas "+
+			"until its reassignment is done: lower it, or reassign the partition to more nodes",
+			topic.Name, MinISR, least, p.Number, has)
 	default:
 		return reject(InvalidConfig, "topic %s: %s is %d, but partition %d has only %d replicas: "+
 			"lower it, or reassign the partition to more nodes", topic.Name, MinISR, least, p.Number, has)

@@ -104,7 +104,8 @@ func (t *transaction) nameTopic(topic *Topic, named bool) {
 // of the nodes must not count the partitions of a deleted topic, and the index `moving` must not
 // contain them.
 func (t *transaction) putPartition(was, p *Partition) {
-	t.changed, t.touched = true, append(t.touched, p.Group)
+	t.changed = true
+	t.touched = append(t.touched, p.Group)
 	if topic := t.TopicByID(p.Topic); p.Number == 0 && topic.Factor != len(p.Wish) {
 		next := *topic
 		next.Factor = len(p.Wish)

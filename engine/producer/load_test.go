@@ -12,10 +12,12 @@ import (
 // anyCall draws what a log may do to its table for an entry, valid or not. end is the end offset of the log.
 func anyCall(draw *rand.Rand, table *producer.Table, end *int64) func(*producer.Table) {
 	ms := func() int64 { return []int64{0, 1, 40, 100, 5000, math.MaxInt64}[draw.IntN(6)] }
-	id, epoch := draw.Int64N(5)-1, []int16{0, 0, 0, 1, 2, math.MaxInt16, -1}[draw.IntN(7)]
+	id := draw.Int64N(5) - 1
+	epoch := []int16{0, 0, 0, 1, 2, math.MaxInt16, -1}[draw.IntN(7)]
 	switch n := draw.IntN(40); {
 	case n == 0:
-		a, b := ms(), ms()
+		a := ms()
+		b := ms()
 		return func(t *producer.Table) { t.Tell(producer.Time{EarliestMs: min(a, b), LatestMs: max(a, b)}) }
 	case n < 3:
 		s := producer.Settings{MaxProducers: 1 + draw.Int64N(4), ExpiryMs: draw.Int64N(3) * 50}
@@ -33,10 +35,12 @@ func anyCall(draw *rand.Rand, table *producer.Table, end *int64) func(*producer.
 	}
 	for _, s := range table.States() {
 		if s.ProducerID == id && draw.IntN(3) > 0 {
-			b.Epoch, b.FirstSequence = s.Epoch, producer.NextSequence(s.LastSequence, 1)
+			b.Epoch = s.Epoch
+			b.FirstSequence = producer.NextSequence(s.LastSequence, 1)
 		}
 	}
-	base, timeMs := *end, ms()-1
+	base := *end
+	timeMs := ms() - 1
 	*end += int64(b.Count)
 	return func(t *producer.Table) {
 		if d, err := t.Check(b); err == nil && !d.Duplicate {
@@ -50,8 +54,10 @@ func anyCall(draw *rand.Rand, table *producer.Table, end *int64) func(*producer.
 func TestWhateverIsCommittedLoads(t *testing.T) {
 	versions := map[byte]bool{}
 	for seed := range uint64(300) {
-		draw, end := rand.New(rand.NewPCG(seed, 0)), int64(0)
-		kept, loaded := producer.New(producer.Settings{MaxProducers: 3}), producer.New(producer.Settings{MaxProducers: 3})
+		draw := rand.New(rand.NewPCG(seed, 0))
+		end := int64(0)
+		kept := producer.New(producer.Settings{MaxProducers: 3})
+		loaded := producer.New(producer.Settings{MaxProducers: 3})
 		for step := range 150 {
 			call := anyCall(draw, kept, &end)
 			call(kept)
@@ -61,7 +67,8 @@ func TestWhateverIsCommittedLoads(t *testing.T) {
 				t.Fatalf("seed %d: the tables differ after step %d", seed, step)
 			}
 			var err error
-			if loaded, err = producer.Decode(p, kept.Settings()); err != nil || loaded.Fingerprint() != kept.Fingerprint() {
+			loaded, err = producer.Decode(p, kept.Settings())
+			if err != nil || loaded.Fingerprint() != kept.Fingerprint() {
 				t.Fatalf("seed %d: the table after step %d does not load as it was: %v", seed, step, err)
 			}
 		}

@@ -14,13 +14,16 @@ import (
 
 // anyCommand returns a command that no leader has checked. `usual` is one for batches and settings.
 func anyCommand(rng *rand.Rand, l *wal.Log, usual []byte) []byte {
-	id, ms := rng.Int64N(3), []int64{0, 1, 5000, math.MaxInt64}[rng.IntN(4)]
+	id := rng.Int64N(3)
+	ms := []int64{0, 1, 5000, math.MaxInt64}[rng.IntN(4)]
 	switch rng.IntN(12) {
 	case 0, 1:
 		permit := producer.Permit{Coordinator: 1, Index: l.AppliedIndex()}
 		return wal.AppendTransactionalCommand(nil, permit, transactional(id, 0, rng.Int32N(3), batch(1, 1, 10)))
 	case 2, 3:
-		m := producer.Marker{Coordinator: rng.Uint64N(2), Index: l.AppliedIndex(), ProducerID: id, Commit: ms < 2, TimeMs: ms}
+		m := producer.Marker{
+			Coordinator: rng.Uint64N(2), Index: l.AppliedIndex(), ProducerID: id, Commit: ms < 2, TimeMs: ms,
+		}
 		return wal.AppendMarkerCommand(nil, m)
 	case 4:
 		return wal.AppendTimeCommand(nil, producer.Time{EarliestMs: ms / 2, LatestMs: ms})
@@ -28,7 +31,10 @@ func anyCommand(rng *rand.Rand, l *wal.Log, usual []byte) []byte {
 		return wal.AppendTrimCommand(nil, rng.Int64N(l.EndOffset()+3))
 	case 6:
 		s := small
-		s.SegmentBytes, s.MaxProducers, s.ProducerExpiryMs, s.RetentionMs = rng.Int64N(2000), id, ms, ms
+		s.SegmentBytes = rng.Int64N(2000)
+		s.MaxProducers = id
+		s.ProducerExpiryMs = ms
+		s.RetentionMs = ms
 		return wal.AppendSettingsCommand(nil, s)
 	case 7, 8:
 		return l.NextCompaction(1, max(ms, 1), wal.CompactionSettings{Plain: id > 0, Whole: id > 1})
@@ -41,7 +47,8 @@ func anyCommand(rng *rand.Rand, l *wal.Log, usual []byte) []byte {
 // again and again. The state must be what it was.
 func TestWhateverIsCommittedLoads(t *testing.T) {
 	for seed := range uint64(30) {
-		k, rng := sim.New(seed), rand.New(rand.NewPCG(seed, 0))
+		k := sim.New(seed)
+		rng := rand.New(rand.NewPCG(seed, 0))
 		m := boot(t, k, diskmodel.New(k, 1, diskmodel.DefaultConfig()))
 		must := func(err error) {
 			if err != nil {
@@ -66,7 +73,7 @@ func TestWhateverIsCommittedLoads(t *testing.T) {
 			m.disk.Crash()
 			m.restart()
 			if c := m.open(); c.Index != e.Index || m.log.Fingerprint() != was {
-				t.Fatalf("seed %d: the log after entry %d was opened at index %d, or has changed", seed, e.Index, c.Index)
+				t.Fatalf("seed %d: the log of entry %d has opened at %d, or has changed", seed, e.Index, c.Index)
 			}
 		}
 	}

@@ -56,7 +56,9 @@ func (c *Placement) JudgeFactor(t *metadata.Topic, asked int, nodeHasLeft bool) 
 	}
 	c.found.Count(oracleFactor, 1)
 	if !usual {
-		c.found.Violate(oracleFactor, fmt.Sprintf("topic %s has %d replicas per partition, but the default for this number of nodes is %d", t.Name, t.FirstFactor, cmp.Or(now, asked)))
+		c.found.Violate(oracleFactor, fmt.Sprintf(
+			"topic %s has %d replicas per partition, but the default for this number of nodes is %d",
+			t.Name, t.FirstFactor, cmp.Or(now, asked)))
 	}
 }
 
