@@ -38,9 +38,11 @@ func DescribeTopic(s *metadata.State, t *metadata.Topic) TopicInfo {
 		Name: t.Name, ID: uint64(t.ID), Partitions: t.Partitions(), Deleting: t.Deleting, Unreplicated: t.Unreplicated,
 		Settings: map[string]int64{}, Values: map[string]string{}, Set: []string{},
 	}
-	fewest, most := metadata.MaxFactor, 0
+	fewest := metadata.MaxFactor
+	most := 0
 	for p := range s.Partitions(t) {
-		fewest, most = min(fewest, len(p.Wish)), max(most, len(p.Wish))
+		fewest = min(fewest, len(p.Wish))
+		most = max(most, len(p.Wish))
 	}
 	if info.Replicas = fewest; most > fewest {
 		info.MostReplicas = most
