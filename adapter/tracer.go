@@ -163,6 +163,10 @@ func (t *tracer) logStorage(e env.Event) {
 			return
 		}
 		t.logReplica(slog.LevelError, `the replicas differ: "adapter status" says what to do`, e, "index", e.Index, "difference", e.Text)
+	case env.EventSurvives:
+		t.logReplica(slog.LevelWarn, "the other replica is lost: this one has all records, and goes on alone", e)
+	case env.EventTakesOver:
+		t.logGroup(slog.LevelWarn, "the partition is recovered from the copy on this node", e.Group)
 	case env.EventFull:
 		t.log.Warn("the disk is full: records are refused until it has room")
 	case env.EventSpace:
@@ -265,5 +269,7 @@ func eventNames() []string {
 		env.EventCompacted:       "compacted",
 		env.EventDiffers:         "differs",
 		env.EventPanicked:        "panicked",
+		env.EventSurvives:        "survives",
+		env.EventTakesOver:       "takes_over",
 	}
 }

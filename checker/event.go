@@ -53,6 +53,8 @@ const (
 	EventTimeTold
 	EventDiffers
 	EventPanicked
+	EventSurvives
+	EventTakesOver
 )
 
 // An observer of the nodes adds events of these kinds, because a node cannot report them itself.
@@ -88,6 +90,7 @@ var eventKindNames = names{
 	EventLeaseRead:  "leaseRead", EventLeaseRevoked: "leaseRevoked", EventTransfer: "transfer",
 	EventQuiet: "quiet", EventWoken: "woken", EventClock: "clock", EventCompacted: "compacted",
 	EventTimeTold: "timeTold", EventDiffers: "differs", EventPanicked: "panicked",
+	EventSurvives: "survives", EventTakesOver: "takesOver",
 	EventCrashed: "crashed", EventLost: "lost",
 	EventDiskLost: "diskLost", EventServed: "served", EventTakenOver: "takenOver",
 }

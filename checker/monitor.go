@@ -262,7 +262,7 @@ func (m *Monitor) Observe(e Event) {
 		m.staged(&e)
 	case EventStopped, EventTornTail, EventResynced, EventReadBack, EventISR, EventNone,
 		EventSnapshotSent, EventSnapshotResumed, EventSnapshotFailed, EventUnrepairable,
-		EventFull, EventSpace, EventScrubbed, EventTimeTold,
+		EventFull, EventSpace, EventScrubbed, EventTimeTold, EventTakesOver,
 		EventLeaseRead, EventLeaseRevoked, EventTransfer, EventWoken, EventClock, EventCompacted, EventDiffers, EventPanicked:
 	case EventTakenOver:
 		m.takenOver(&e)
@@ -286,6 +286,8 @@ func (m *Monitor) observeReplica(r *replica, e *Event) {
 		m.recovered(r, e)
 	case EventRole:
 		m.role(r, e)
+	case EventSurvives:
+		m.survives(r, e)
 	case EventEntry:
 		m.entry(r, e)
 	case EventWritten:

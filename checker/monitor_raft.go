@@ -16,16 +16,40 @@ func (m *Monitor) role(r *replica, e *Event) {
 // have every committed entry (section 5.4).
 func (m *Monitor) elected(r *replica, e *Event) {
 	g := r.group
+	m.onlyLeader(r, e)
+	if m.sawStart(oElectionSafety, g.isWhole() && r.whole) && !r.config.elects(&m.tally, r.id, e.Term) && (r.left == nil || r.leftAt != e.AtNs || !r.left.elects(&m.tally, r.id, e.Term)) {
+		m.object(oElectionSafety, e, "group %d: replica %d leads in term %d with the votes of %s", g.ID, r.id, e.Term,
+			r.config.share(func(v *replica) bool { return v.mayHaveVoted(r.id, e.Term) }))
+	}
+	m.completeLeader(r, e)
+}
+
+// survives judges a replica that commits the removal of a lost voter alone. It acts as the leader of the event's
+// term, and may do so without an election only if no quorum could do without it.
+func (m *Monitor) survives(r *replica, e *Event) {
+	r.role = Follower
+	m.onlyLeader(r, e)
+	if m.sawStart(oElectionSafety, r.group.isWhole() && r.whole) &&
+		r.config.quorum(func(v *replica) bool { return v != r }) {
+		m.object(oElectionSafety, e,
+			"group %d: replica %d goes on alone, although the other replicas are a quorum of %s",
+			r.group.ID, r.id, r.config)
+	}
+	m.completeLeader(r, e)
+}
+
+func (m *Monitor) onlyLeader(r *replica, e *Event) {
+	g := r.group
 	m.checked[oElectionSafety]++
 	if other, ok := g.leaders[e.Term]; !ok {
 		g.leaders[e.Term] = r.id
 	} else if other != r.id {
 		m.object(oElectionSafety, e, "group %d: replicas %d and %d both lead in term %d", g.ID, other, r.id, e.Term)
 	}
-	if m.sawStart(oElectionSafety, g.isWhole() && r.whole) && !r.config.elects(&m.tally, r.id, e.Term) && (r.left == nil || r.leftAt != e.AtNs || !r.left.elects(&m.tally, r.id, e.Term)) {
-		m.object(oElectionSafety, e, "group %d: replica %d leads in term %d with the votes of %s", g.ID, r.id, e.Term,
-			r.config.share(func(v *replica) bool { return v.mayHaveVoted(r.id, e.Term) }))
-	}
+}
+
+func (m *Monitor) completeLeader(r *replica, e *Event) {
+	g := r.group
 	m.checked[oLeaderCompleteness]++
 	if index, c := g.missing(r, e.Term); index != 0 {
 		m.object(oLeaderCompleteness, e, "group %d: replica %d leads in term %d without entry %d of term %d, which replica %d knew to be committed in term %d",

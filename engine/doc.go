@@ -48,6 +48,7 @@
 //	And one on the larger side of a split network?               node_split.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
+//	What if a partition has lost half of its copies?             partition_survivor.go, recovery_plan.go
 //	How does one node go on after a majority is lost?            node_takeover.go, node_salvage.go
 //	What are the limits, and how much of them is used?           config.go, node_bounds.go
 //
@@ -254,6 +255,10 @@
 //   - Unreplicated logs continue from the state of the copy.
 //
 // # A majority that is lost for good
+//
+// If one of two voters is lost, the other one has every committed entry, and goes on by itself once
+// the loss is certain (partition_survivor.go). For other groups that cannot elect a leader,
+// PlanRecovery finds the newest copy, and an operator continues with it (Node.RecoverPartition).
 //
 // If a majority of the nodes is lost for good, an operator can make one stopped node continue alone
 // (TakeOver). In a managed cluster, lost nodes that return are refused. In a static cluster, they

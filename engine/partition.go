@@ -67,6 +67,8 @@ type partition struct {
 	coordination
 	repair      repair
 	replacement replacement
+	survival    survival
+	rescue      *rescue // nil unless an operator's recovery is under way
 	staging     staging
 	agreement   agreement
 	hold        hold

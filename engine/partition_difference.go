@@ -125,17 +125,35 @@ func wasChosen(rec journal.Recovered) bool {
 // takeOverAsChosen makes a chosen replica the only voter of its group, and opens it under its new id.
 // If the process ends earlier, the next one calls it again. If it returns an error, the node must stop.
 func (p *partition) takeOverAsChosen(t *env.Task, rec journal.Recovered) error {
-	n := p.node
-	sole := replica.Sole{Node: n.cfg.Node, Reason: errChosen}
-	if n.managed == nil {
+	return p.afterTakeOver(t, p.takeOver(t, rec, replica.Sole{}))
+}
+
+// takeOver makes a replica that was built, but not opened, the only voter of its group. It keeps all entries of a
+// journal that has not fenced the replica.
+func (p *partition) takeOver(t *env.Task, rec journal.Recovered, sole replica.Sole) error {
+	sole.Node = p.node.cfg.Node
+	sole.Reason = errChosen
+	if p.node.managed == nil {
 		sole.Learners = p.others()
 	}
 	p.recovering = true
-	_, err := p.replica.ReadAll(t, rec, false, nil)
+	defer func() { p.recovering = false }()
+	found, err := p.replica.ReadAll(t, rec, false, func([]byte) {})
+	if err == nil && rec.Fenced == nil {
+		err = found.Damage
+	}
+	if err == nil {
+		err = p.replica.ReadRest(t)
+	}
 	if err == nil {
 		_, err = p.replica.TakeOver(t, sole)
 	}
-	p.recovering = false
+	return err
+}
+
+// afterTakeOver opens the replica under its new id, or handles the error of takeOver. If it returns an error, the
+// node must stop.
+func (p *partition) afterTakeOver(t *env.Task, err error) error {
 	switch {
 	case err == nil:
 		return p.reopen(t)
@@ -145,7 +163,7 @@ func (p *partition) takeOverAsChosen(t *env.Task, rec journal.Recovered) error {
 	case errors.Is(err, wal.ErrStopped), errors.Is(err, journal.ErrClosed): // the node stops
 	case errors.Is(err, env.ErrIO) && !replaceable(err):
 		return fmt.Errorf("engine: continue group %d with the chosen replica: %w", p.spec.Group, err)
-	default: // the other replicas are still stopped, so the operator can choose one of them
+	default: // the other replicas are as they were, so the operator can choose one of them
 		p.replica.Fence(err)
 	}
 	return nil

@@ -18,6 +18,7 @@ type contact struct {
 func (n *Node) askWhetherRemoved(now time.Duration) {
 	for _, p := range n.ticking {
 		p.askWhetherRemoved(now)
+		p.outliveRemoved()
 	}
 }
 

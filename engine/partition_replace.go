@@ -71,6 +71,14 @@ type replacement struct {
 	request  *idRequest // the request for a fresh id; nil if none is pending
 
 	fencedAt time.Duration
+	kept     keptState // what the replica has while it asks
+}
+
+// keptState is the checkpoint with which a new replica begins, and the offsets of its records. They are -1 if it is
+// no log.
+type keptState struct {
+	machine.Checkpoint
+	start, end int64
 }
 
 // idRequest is a request for a fresh replica id. An answer is accepted only if it has the same
@@ -90,13 +98,17 @@ type idRequest struct {
 // If the process ends before the new id is written, the next process begins again with the first
 // step.
 func (p *partition) replace() {
-	if p.replacement.running || p.recovering || p.phase != phaseFenced || !p.node.Ready() || !replaceable(p.why) || !p.wanted() {
+	if p.replacement.running || p.recovering || p.phase != phaseFenced || !p.node.Ready() || !replaceable(p.why) {
+		return
+	}
+	if !p.wanted() && p.rescue == nil {
 		return
 	}
 	p.replacement.running = true
 	p.task("replace", func(t *env.Task) {
 		err := p.rejoin(t)
 		p.replacement.running = false
+		p.endRescue(ErrPlanOutdated)
 		if err != nil {
 			p.node.fail(err)
 			return
@@ -144,6 +156,9 @@ func (p *partition) rejoin(t *env.Task) error {
 		return nil
 	}
 	p.enter(phaseAdopting, p.why)
+	if id == 0 {
+		return p.rescueClosed(t)
+	}
 	t.Await(func(done func()) {
 		if err = n.journal.Adopt(g, id, c.ID, c.Index, c.Term, done); err != nil {
 			done()
@@ -177,6 +192,10 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 		if err != nil && p.keeper != nil {
 			err = p.repairOrReformat(t, err)
 		} else if err == nil {
+			p.replacement.kept = keptState{c, -1, -1}
+			if p.log != nil {
+				p.replacement.kept = keptState{c, p.log.StartOffset(), p.log.EndOffset()}
+			}
 			p.closeMachine()
 			return &c, nil
 		}
@@ -238,13 +257,13 @@ func (p *partition) closeMachine() {
 }
 
 // ask reports to the other nodes of the group that this node has lost its replica, and repeats the
-// report until the leader grants a fresh id.
+// report until the leader grants a fresh id. It returns 0 if the partition ends or an operator recovers it before that.
 func (p *partition) ask(t *env.Task, old env.ReplicaID) env.ReplicaID {
 	n := p.node
 	a := &idRequest{nonce: n.env.Entropy.Uint64() | 1, old: max(old, n.leftAs[p.spec.Group])}
 	p.replacement.request = a
 	defer func() { p.replacement.request = nil }()
-	for a.grant == 0 && !p.ended {
+	for a.grant == 0 && !p.ended && !p.rescuesKept() {
 		p.reportLost(a)
 		t.Await(func(done func()) {
 			timer := n.env.Clock.AfterFunc(p.lossReportEvery(), done)
@@ -286,10 +305,12 @@ func (p *partition) granted(o *wire.Control) {
 // lost handles another node's report that it has lost its replica. The leader adds a fresh id for
 // that node to the group. The node repeats its report until it has got the fresh id.
 func (p *partition) lost(from env.NodeID, o *wire.Control) {
-	grant, ok := p.replica.Lost(replica.Lost{
+	report := replica.Lost{
 		Group: p.spec.Group, Node: from, Replica: o.From,
 		Disk: o.Disk, Incarnation: o.Incarnation, Nonce: o.ID,
-	})
+	}
+	grant, ok := p.replica.Lost(report)
+	p.outliveReported(report)
 	if m := p.node.managed; m != nil && p == m.home && !ok && !p.replica.Leading() {
 		m.sendVoters(from)
 	}

@@ -688,32 +688,6 @@ func TestTwoOfFiveLoseTheirDisks(t *testing.T) {
 	w.needs(t, w.nodes[0], n)
 }
 
-// TestOneOfTwoIsNotReplacedWithoutAQuorum checks a group of two nodes of which one loses its disk.
-// Without a quorum the group cannot grant a fresh id. So the new replica must keep asking, and the
-// other node must not acknowledge any record.
-func TestOneOfTwoIsNotReplacedWithoutAQuorum(t *testing.T) {
-	w := newWorld(t, 2, smallFiles)
-	w.formatAndStart()
-	w.fill(t, 0, 10)
-	h := follower(w)
-	h.crash()
-	h.disk.Lose()
-	h.disk.Replace()
-	if err := h.formatAs(engine.FormatReplace); err != nil {
-		t.Fatal(err)
-	}
-	h.start()
-	w.sleep(20 * time.Second)
-	if s := h.node.Metadata(nil).Partitions[0]; s.State != engine.StateAsking || s.Replica != 0 {
-		t.Fatalf("%s as replica %d", s.State, s.Replica)
-	}
-	w.eachOther(h, func(o *host) {
-		if r := o.produce(t, batch("x")); r.Err == engine.None {
-			t.Fatal("it acknowledges without a majority")
-		}
-	})
-}
-
 // TestScrubFindsRotInTheJournal damages entries in the journal of a running node. The node still
 // has these entries in memory, so only the scrub can find the damage.
 func TestScrubFindsRotInTheJournal(t *testing.T) {

@@ -154,6 +154,12 @@ const (
 	EventDiffers
 	// EventPanicked: the node has recovered from a panic, and fences no replica for it. Fields: Text, Stack, Cause.
 	EventPanicked
+	// EventSurvives: the other one of two voters is lost, and the replica commits its removal alone. Fields: Term
+	// (the new one), Index (the end of the log before that), Peer (the lost voter).
+	EventSurvives
+	// EventTakesOver: an operator lets a partition that cannot elect a leader continue with this node's copy. Fields:
+	// Group.
+	EventTakesOver
 	// EventKinds is the number of kinds.
 	EventKinds
 )

@@ -28,6 +28,7 @@
 //	                               snapshots for members that lag far behind
 //	snapshot_hurry.go              when commits wait for a snapshot
 //	compare.go, difference.go      how replicas are compared, and what follows if they differ
+//	survivor.go                    how one of two voters goes on without the other
 //	takeover.go                    how one replica continues alone
 //	valid.go                       the invariants of a replica and of its in-sync set
 //

@@ -152,7 +152,7 @@ func (r *Replica) electionTimeout() time.Duration {
 func (r *Replica) reviewMembership(now time.Duration) {
 	c := &r.changes
 	r.forgetFinished(now)
-	if c.pending > r.applied {
+	if c.pending > r.applied || r.needsLostVoter(now) {
 		return
 	}
 	cc := r.nextChange(now)

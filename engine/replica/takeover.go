@@ -149,8 +149,8 @@ type Sole struct {
 	Learners []env.NodeID
 	// Commands are applied to the state machine before the group continues.
 	Commands [][]byte
-	// Term is a term that the group has had elsewhere. Its new terms are higher than this one and its own.
-	Term uint64
+	// Term and Index are those that the group has reached elsewhere. It continues above them, and above its own.
+	Term, Index uint64
 	// Reason is the error that the journal stores for this node's old replica when TakeOver fences
 	// that replica. The node continues with a new replica id.
 	Reason error
@@ -165,7 +165,7 @@ func (r *Replica) TakeOver(t *env.Task, s Sole) (env.ReplicaID, error) {
 	if err != nil {
 		return 0, err
 	}
-	index := (r.applied>>takeOverBits + 1) << takeOverBits
+	index := (max(r.applied, s.Index)>>takeOverBits + 1) << takeOverBits
 	id := max(r.members.Next+takeOverIDs, r.cfg.Self+1+takeOverIDs, env.ReplicaID(term)*takeOverIDs)
 	j := r.cfg.Journal
 	err = catchPanic(func() error {
@@ -220,7 +220,8 @@ func (r *Replica) RaiseTerm(t *env.Task) error {
 // restartAs gives the replica a new id in the journal. The journal drops the replica's entries and
 // continues after the checkpoint c.
 func (r *Replica) restartAs(t *env.Task, id env.ReplicaID, c machine.Checkpoint, reason error) (err error) {
-	j, g := r.cfg.Journal, r.cfg.Group
+	j := r.cfg.Journal
+	g := r.cfg.Group
 	j.Fence(g, reason)
 	t.Await(func(done func()) { j.Drained(g, done) })
 	t.Await(func(done func()) {

@@ -288,6 +288,8 @@ var fixedTexts = map[checker.EventKind]string{
 	checker.EventSpace:        "has room on its disk again",
 	checker.EventQuiet:        "becomes quiescent",
 	checker.EventTakenOver:    "continues the partition alone",
+	checker.EventSurvives:     "removes the other voter, which is lost",
+	checker.EventTakesOver:    "begins to recover the partition from its own copy",
 }
 
 // shownValue is the length to which the value of a record is shortened.

@@ -101,7 +101,9 @@ func kindOfEngine(k checker.EventKind) kind {
 		return answer
 	case checker.EventSnapshotSent, checker.EventSnapshotStaged, checker.EventSnapshot, checker.EventCheckpoint, checker.EventTrim, checker.EventCompacted:
 		return snapshot
-	case checker.EventISR, checker.EventMembers, checker.EventReplica, checker.EventTransfer, checker.EventTakenOver, checker.EventDiffers:
+	case checker.EventSurvives, checker.EventTakesOver,
+		checker.EventISR, checker.EventMembers, checker.EventReplica, checker.EventTransfer,
+		checker.EventTakenOver, checker.EventDiffers:
 		return members
 	case checker.EventBooted, checker.EventRecovered:
 		return boot

@@ -1,0 +1,128 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/replica"
+	"github.com/lockstep-log/lockstep/engine/wal"
+)
+
+// ErrPlanOutdated means that a copy is no longer as it was when the plan for its recovery was made.
+var ErrPlanOutdated = errors.New("the partition has changed since its recovery was planned")
+
+// rescue is an operator's request to recover a partition from the copy on this node.
+type rescue struct {
+	plan Recovery
+	done func(error)
+}
+
+// RecoverPartition lets a partition that cannot elect a leader continue with the copy on this node, as PlanRecovery has
+// planned it. The other nodes get new replicas, which become copies of this one. This counts as a takeover (see
+// TakeOver), and is durable when done gets nil. If the process ends earlier, the next plan may list the partition
+// again.
+func (n *Node) RecoverPartition(plan Recovery, done func(error)) {
+	p := n.byGroup[plan.Group]
+	if p == nil || p.rescue != nil || len(plan.Awaits) > 0 || !p.isAsPlanned(&plan.Copy) {
+		done(ErrPlanOutdated)
+		return
+	}
+	p.rescue = &rescue{plan, done}
+	switch {
+	case p.serves():
+		// This is not p.task, because the removal of a replica must not wait for a long read.
+		n.tasks.Go("verify", p.verifyForRescue)
+	case p.phase == phaseAsking:
+		p.replacement.request.wake()
+	case p.phase == phaseRepairing:
+		p.replica.Fence(fmt.Errorf("%w: no replica has a file without which the log does not open", wal.ErrDamaged))
+	default:
+		p.replace()
+	}
+}
+
+// isAsPlanned reports whether the partition still has no leader, and the copy for which a recovery was planned.
+func (p *partition) isAsPlanned(planned *Copy) bool {
+	if !p.node.Ready() || (p.node.managed != nil && p.placed == nil) {
+		return false
+	}
+	c, ok := p.leaderlessCopy()
+	return ok && c.Node == planned.Node && c.Replica == planned.Replica && c.compareLog(planned) == 0
+}
+
+// endRescue answers the request, unless it has been answered.
+func (p *partition) endRescue(err error) {
+	if r := p.rescue; r != nil {
+		p.rescue = nil
+		r.done(err)
+	}
+}
+
+// verifyForRescue is the first step of a recovery from a replica that serves. The other copies will be given up, so
+// it gets from them what is damaged here.
+func (p *partition) verifyForRescue(t *env.Task) {
+	n := p.node
+	r := p.replica
+	request := p.rescue
+	verified := p.verifyFiles(t)
+	for p.replica == r && p.serves() && !p.ended && p.keeper != nil &&
+		slices.ContainsFunc(p.keeper.Bad(), p.mayBeRepaired) {
+		t.Sleep(n.env.Clock, n.cfg.Tick)
+	}
+	switch {
+	case p.rescue != request: // the replica was replaced meanwhile, and the request has its answer
+	case !verified || p.replica != r || !p.isAsPlanned(&request.plan.Copy):
+		p.endRescue(ErrPlanOutdated)
+	default:
+		p.task("recover", func(t *env.Task) {
+			err := p.rescueServing(t)
+			p.endRescue(ErrPlanOutdated)
+			if err != nil {
+				n.fail(err)
+			}
+		})
+	}
+}
+
+// rescueServing closes a replica that serves, and recovers the partition from it. If it returns an error, the node
+// must stop.
+func (p *partition) rescueServing(t *env.Task) error {
+	n := p.node
+	r := p.replica
+	p.enter(phaseOpening, errChosen)
+	r.Retire()
+	t.Await(func(done func()) { n.journal.GroupDrained(p.spec.Group, done) })
+	if r.Fenced() != nil {
+		return nil // the task that replaces the replica has begun
+	}
+	p.close(t)
+	return p.rescueClosed(t)
+}
+
+// mayBeRepaired reports whether some other replica has not said yet that it lacks a damaged file, too.
+func (p *partition) mayBeRepaired(b wal.BadFile) bool {
+	return !slices.ContainsFunc(p.repair.files, func(f damagedFile) bool { return f.base == b.Base && f.lost })
+}
+
+// rescueClosed carries out the request once the old replica and its state machine are closed. If it returns an error,
+// the node must stop.
+func (p *partition) rescueClosed(t *env.Task) error {
+	n := p.node
+	plan := &p.rescue.plan
+	n.env.Tracer.Trace(env.Event{Kind: env.EventTakesOver, Group: p.spec.Group})
+	sole := replica.Sole{Term: plan.Term, Index: plan.Index}
+	if p.placed != nil {
+		sole.Index = max(sole.Index, p.placed.Settled) // the metadata ignores reports of earlier entries
+	}
+	rec := n.journal.View(p.spec.Group).Reopen()
+	rec.Blank = false // a node without a copy continues with an empty log
+	p.buildReplica(rec.Replica)
+	err := p.takeOver(t, rec, sole)
+	p.endRescue(err)
+	return p.afterTakeOver(t, err)
+}
+
+// rescuesKept reports whether an operator waits for a recovery from the checkpoint of a replica that has lost its vote.
+func (p *partition) rescuesKept() bool { return p.rescue != nil && p.rescue.plan.Copy.Replica == 0 }
