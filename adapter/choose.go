@@ -16,15 +16,22 @@ import (
 // stoppedPartition returns the status of the cluster, and a partition in it that has stopped because its replicas differ.
 func (a *Admin) stoppedPartition(ctx context.Context, topic string, number int32) (*Status, *PartitionStatus, error) {
 	s := a.Status(ctx)
-	i := slices.IndexFunc(s.Partitions, func(p PartitionStatus) bool { return p.Topic == topic && p.Partition == number })
-	if i < 0 {
-		return nil, nil, inputf(`there is no partition %s/%d; "adapter status" lists the partitions`, topic, number)
+	p, err := s.partition(topic, number)
+	if err != nil {
+		return nil, nil, err
 	}
-	p := &s.Partitions[i]
 	if !slices.ContainsFunc(p.Held, stopped) {
 		return nil, nil, inputf("no replica of %s/%d has stopped because of a difference, as far as the nodes answer", topic, number)
 	}
 	return &s, p, nil
+}
+
+func (s *Status) partition(topic string, number int32) (*PartitionStatus, error) {
+	i := slices.IndexFunc(s.Partitions, func(p PartitionStatus) bool { return p.Topic == topic && p.Partition == number })
+	if i < 0 {
+		return nil, inputf(`there is no partition %s/%d; "adapter status" lists the partitions`, topic, number)
+	}
+	return &s.Partitions[i], nil
 }
 
 func stopped(r ReplicaStatus) bool { return r.State == string(engine.StateDiffers) }

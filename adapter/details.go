@@ -53,6 +53,9 @@ func (n *Node) details() *clientpb.Details {
 	var sizes []engine.LogSize
 	n.loop.Call(func() {
 		sizes = n.engine.LogSizes()
+		if n.engine.Ready() {
+			d.Copies = rpc.EncodeCopies(n.engine.Copies())
+		}
 		state, why := n.engine.Service()
 		d.Service = state.String()
 		d.ServiceWhy = why

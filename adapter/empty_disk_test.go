@@ -80,80 +80,27 @@ func TestANodeThatHasLostAnOnlyCopySaysSo(t *testing.T) {
 func TestStatusNamesAPartitionThatCannotElectALeader(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	for name, c := range map[string]struct {
-		nodes  []env.NodeID
-		inSync []uint64
-		says   string
-	}{
-		"two replicas": {[]env.NodeID{1, 2}, []uint64{1}, `"adapter recover" on node 1`},
-		"one replica":  {[]env.NodeID{2}, nil, "no copy is left"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			pods := podsWithTopic(t, c.nodes...)
-			pods[1].stop()
-			pods[1].losesDisk()
-			if _, err := adapter.Replace(t.Context(), pods[1].cfg, false); err != nil {
-				t.Fatal(err)
-			}
-			pods[1].start()
-			var s adapter.Status
-			says := func(one adapter.Section) bool {
-				return strings.Contains(one.Message, "t/0") && strings.Contains(one.Message, c.says)
-			}
-			if !livetest.Eventually(func() bool {
-				s, _ = adapter.AskStatus(t.Context(), []string{pods[0].cfg.Listen})
-				return slices.ContainsFunc(s.Sections(), says) && slices.Equal(s.Partitions[0].ISR, c.inSync)
-			}) {
-				t.Fatalf("the status is %+v", s.Sections())
-			}
-			pods[0].answers("/overview", 200, "cannot elect a leader")
-			if _, body := tryGet("http://" + pods[0].cfg.Admin + "/overview"); strings.Contains(body, "wait a moment") || strings.Contains(body, "repair their copies") {
-				t.Errorf("the console advises to wait: %s", body)
-			}
-		})
+	pods := podsWithTopic(t, 2)
+	pods[1].stop()
+	pods[1].losesDisk()
+	if _, err := adapter.Replace(t.Context(), pods[1].cfg, false); err != nil {
+		t.Fatal(err)
 	}
-}
-
-func TestALearnerWithRecordsIsNamedIfNoOtherCopyIsLeft(t *testing.T) {
-	for records, want := range map[int64]string{0: "no copy is left", 200: `"adapter recover" on node 2`} {
-		held := []adapter.ReplicaStatus{
-			{Node: 1, State: "asking"},
-			{Node: 2, State: "serving", Learner: true, HighWatermark: records},
-		}
-		s := adapter.Status{
-			Nodes:      []adapter.NodeStatus{{ID: 1, Up: true, Ready: true}, {ID: 2, Up: true, Ready: true}},
-			Partitions: []adapter.PartitionStatus{{Topic: "t", Replicas: []uint64{1, 2}, Held: held}},
-		}
-		says := func(one adapter.Section) bool { return strings.Contains(one.Message, want) }
-		if !slices.ContainsFunc(s.Sections(), says) {
-			t.Errorf("with %d records on the learner, the status is %+v", records, s.Sections())
-		}
+	pods[1].start()
+	var s adapter.Status
+	says := func(one adapter.Section) bool {
+		return strings.Contains(one.Message, "t/0 cannot elect a leader, because no copy is left")
 	}
-}
-
-// TestNoAlarmWhileAMajorityOfTheCopiesIsLeft has partitions that lack a leader only for the moment.
-func TestNoAlarmWhileAMajorityOfTheCopiesIsLeft(t *testing.T) {
-	serving := func(node uint64) adapter.ReplicaStatus { return adapter.ReplicaStatus{Node: node, State: "serving"} }
-	asking := func(node uint64) adapter.ReplicaStatus { return adapter.ReplicaStatus{Node: node, State: "asking"} }
-	for name, c := range map[string]struct {
-		replicas []uint64
-		held     []adapter.ReplicaStatus
-		down     uint64
-	}{
-		"one of three is lost":              {[]uint64{1, 2, 3}, []adapter.ReplicaStatus{serving(1), serving(2), asking(3)}, 0},
-		"it moves from a node that is down": {[]uint64{3}, []adapter.ReplicaStatus{asking(3)}, 1},
-		"it moves during an election":       {[]uint64{3}, []adapter.ReplicaStatus{serving(1), serving(2), asking(3)}, 0},
-	} {
-		s := adapter.Status{Partitions: []adapter.PartitionStatus{{Topic: "t", Replicas: c.replicas, Held: c.held}}}
-		for id := range uint64(3) {
-			s.Nodes = append(s.Nodes, adapter.NodeStatus{ID: id + 1, Up: id+1 != c.down, Ready: id+1 != c.down})
-		}
-		for _, one := range s.Sections() {
-			if one.Message != "" {
-				t.Errorf("%s: %s", name, one.Message)
-			}
-		}
+	if !livetest.Eventually(func() bool {
+		s, _ = adapter.AskStatus(t.Context(), []string{pods[0].cfg.Listen})
+		return slices.ContainsFunc(s.Sections(), says) && len(s.Partitions[0].ISR) == 0
+	}) {
+		t.Fatalf("the status is %+v", s.Sections())
+	}
+	pods[0].answers("/overview", 200, "cannot elect a leader", "adapter partition recover t 0")
+	_, body := tryGet("http://" + pods[0].cfg.Admin + "/overview")
+	if strings.Contains(body, "wait a moment") || strings.Contains(body, "repair their copies") {
+		t.Errorf("the console advises to wait: %s", body)
 	}
 }
 

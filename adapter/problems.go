@@ -80,8 +80,8 @@ func (s *Status) outages() (all []problem) {
 			Do: "wait a moment, because an election takes a second or two. If this lasts, look at the logs of the nodes",
 		}
 		if len(majority) > 0 {
-			p.Do = fmt.Sprintf("start %s. If the data is permanently lost, choose a copy to continue from", nodeNames(majority))
-			p.Link = "kafka/recovery.md#a-majority-is-lost-for-good"
+			p.Do = fmt.Sprintf("start %s. If a disk is permanently lost, replace it", nodeNames(majority))
+			p.Link = aboutLost
 		}
 		all = append(all, p)
 	}

@@ -31,6 +31,8 @@ type Status struct {
 	MaxBatchBytes int64 `json:"maxBatchBytes,omitempty"`
 	// DifferingReplicas are the partitions whose replicas have different content, ordered by name.
 	DifferingReplicas []DifferenceStatus `json:"differingReplicas,omitempty"`
+	// Recovery says what to do about partitions that cannot elect a leader, however long one waits.
+	Recovery RecoveryStatus `json:"recovery,omitzero"`
 }
 
 // SettingStatus is a setting whose values differ between the nodes.
@@ -148,8 +150,7 @@ type PartitionStatus struct {
 	// Held lists the partition's replicas on the nodes that answered.
 	Held []ReplicaStatus `json:"held"`
 
-	applied    uint64
-	lostInSync int // how many nodes forgetLost has removed from ISR
+	applied uint64
 }
 
 // AskStatus requests the list of nodes from the servers (host:port), and then the status of all
@@ -281,6 +282,7 @@ func combine(cluster uint64, nodes []engine.NodeInfo, answers map[env.NodeID]rpc
 	}
 	s.addDetails(answers)
 	s.addDifferingReplicas(answers)
+	s.addRecovery(answers)
 	s.Differences = differences(nodes, answers)
 	s.MaxBatchBytes = leastBatchLimit(answers)
 	return s

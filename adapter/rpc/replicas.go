@@ -16,11 +16,12 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
-// chooser is a Node whose partitions stop if their replicas differ.
+// chooser is a Node whose partitions can continue with the replica that an operator chooses.
 type chooser interface {
 	Differences() []engine.Difference
 	StoppedLog(g env.GroupID) *wal.Log
 	ChooseReplica(g env.GroupID, done func(error))
+	RecoverPartition(plan engine.Recovery, done func(error))
 }
 
 // replicasService implements clientpb.ReplicasServer.
@@ -37,8 +38,8 @@ var errNotStopped = status.Error(codes.FailedPrecondition, engine.ErrNotStopped.
 // stopped returns the group of a partition whose replica has stopped, if the sender may alter the
 // cluster. It must be called on the event loop.
 func (s replicasService) stopped(ctx context.Context, topic string, partition int32) (chooser, env.GroupID, error) {
-	if !s.may(ctx, func(c *access.Caller) bool { return c.MayOnCluster(access.Alter) }) {
-		return nil, 0, status.Error(codes.PermissionDenied, "no access rule allows you to alter the cluster")
+	if err := s.mayAlter(ctx); err != nil {
+		return nil, 0, err
 	}
 	if n, ok := s.clients.node.(chooser); ok {
 		for _, d := range n.Differences() {
@@ -48,6 +49,13 @@ func (s replicasService) stopped(ctx context.Context, topic string, partition in
 		}
 	}
 	return nil, 0, errNotStopped
+}
+
+func (s replicasService) mayAlter(ctx context.Context) error {
+	if !s.may(ctx, func(c *access.Caller) bool { return c.MayOnCluster(access.Alter) }) {
+		return status.Error(codes.PermissionDenied, "no access rule allows you to alter the cluster")
+	}
+	return nil
 }
 
 func (s replicasService) may(ctx context.Context, allowed func(*access.Caller) bool) bool {
@@ -111,7 +119,7 @@ func (s replicasService) Choose(ctx context.Context, r *clientpb.ChooseRequest) 
 	return &clientpb.ChooseResponse{}, refusal
 }
 
-// Replicas is a connection to the service with which operators settle a difference of replicas.
+// Replicas is a connection to the service with which operators let a stopped partition continue.
 type Replicas struct {
 	clientpb.ReplicasClient
 	conn *grpc.ClientConn

@@ -19,7 +19,9 @@ import (
 
 func partitionCommand() *cobra.Command {
 	return group("partition", "Show and change the placement of replicas and leaders",
-		partitionListCommand(), partitionReassignCommand(), partitionTransferCommand(), partitionCompareCommand(), partitionChooseCommand())
+		partitionListCommand(), partitionReassignCommand(), partitionTransferCommand(),
+		partitionCompareCommand(), partitionChooseCommand(),
+		partitionRecoverCommand())
 }
 
 func partitionListCommand() *cobra.Command {

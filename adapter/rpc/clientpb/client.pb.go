@@ -1417,8 +1417,10 @@ type Details struct {
 	// Why a node with a program's own state machine cannot serve; empty if it can.
 	CannotServe string `protobuf:"bytes,10,opt,name=cannot_serve,json=cannotServe,proto3" json:"cannot_serve,omitempty"`
 	// The name of the node's state, such as "serving" or "cut off", and what is wrong in this state.
-	Service       string `protobuf:"bytes,11,opt,name=service,proto3" json:"service,omitempty"`
-	ServiceWhy    string `protobuf:"bytes,12,opt,name=service_why,json=serviceWhy,proto3" json:"service_why,omitempty"`
+	Service    string `protobuf:"bytes,11,opt,name=service,proto3" json:"service,omitempty"`
+	ServiceWhy string `protobuf:"bytes,12,opt,name=service_why,json=serviceWhy,proto3" json:"service_why,omitempty"`
+	// Absent if the node is not ready.
+	Copies        *Copies `protobuf:"bytes,13,opt,name=copies,proto3" json:"copies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1537,6 +1539,192 @@ func (x *Details) GetServiceWhy() string {
 	return ""
 }
 
+func (x *Details) GetCopies() *Copies {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+// What a node has of the groups that may need a recovery; see engine.Report.
+type Copies struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Busy          []uint64               `protobuf:"varint,1,rep,packed,name=busy,proto3" json:"busy,omitempty"`
+	Leaderless    []*Copy                `protobuf:"bytes,2,rep,name=leaderless,proto3" json:"leaderless,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Copies) Reset() {
+	*x = Copies{}
+	mi := &file_proto_client_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Copies) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Copies) ProtoMessage() {}
+
+func (x *Copies) ProtoReflect() protoreflect.Message {
+	mi := &file_proto_client_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Copies.ProtoReflect.Descriptor instead.
+func (*Copies) Descriptor() ([]byte, []int) {
+	return file_proto_client_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Copies) GetBusy() []uint64 {
+	if x != nil {
+		return x.Busy
+	}
+	return nil
+}
+
+func (x *Copies) GetLeaderless() []*Copy {
+	if x != nil {
+		return x.Leaderless
+	}
+	return nil
+}
+
+// See engine.Copy.
+type Copy struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Group   uint64                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	Node    uint64                 `protobuf:"varint,2,opt,name=node,proto3" json:"node,omitempty"`
+	Replica uint64                 `protobuf:"varint,3,opt,name=replica,proto3" json:"replica,omitempty"`
+	// In the encoding of package membership; empty if replica is 0.
+	Members       []byte   `protobuf:"bytes,4,opt,name=members,proto3" json:"members,omitempty"`
+	Term          uint64   `protobuf:"varint,5,opt,name=term,proto3" json:"term,omitempty"`
+	LastTerm      uint64   `protobuf:"varint,6,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
+	Last          uint64   `protobuf:"varint,7,opt,name=last,proto3" json:"last,omitempty"`
+	Start         int64    `protobuf:"varint,8,opt,name=start,proto3" json:"start,omitempty"`
+	End           int64    `protobuf:"varint,9,opt,name=end,proto3" json:"end,omitempty"`
+	Targets       []uint64 `protobuf:"varint,10,rep,packed,name=targets,proto3" json:"targets,omitempty"`
+	Others        []uint64 `protobuf:"varint,11,rep,packed,name=others,proto3" json:"others,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Copy) Reset() {
+	*x = Copy{}
+	mi := &file_proto_client_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Copy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Copy) ProtoMessage() {}
+
+func (x *Copy) ProtoReflect() protoreflect.Message {
+	mi := &file_proto_client_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Copy.ProtoReflect.Descriptor instead.
+func (*Copy) Descriptor() ([]byte, []int) {
+	return file_proto_client_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Copy) GetGroup() uint64 {
+	if x != nil {
+		return x.Group
+	}
+	return 0
+}
+
+func (x *Copy) GetNode() uint64 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *Copy) GetReplica() uint64 {
+	if x != nil {
+		return x.Replica
+	}
+	return 0
+}
+
+func (x *Copy) GetMembers() []byte {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+func (x *Copy) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Copy) GetLastTerm() uint64 {
+	if x != nil {
+		return x.LastTerm
+	}
+	return 0
+}
+
+func (x *Copy) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *Copy) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
+}
+
+func (x *Copy) GetEnd() int64 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
+func (x *Copy) GetTargets() []uint64 {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+func (x *Copy) GetOthers() []uint64 {
+	if x != nil {
+		return x.Others
+	}
+	return nil
+}
+
 // The oldest open transaction of a partition, if it is older than any timeout allows.
 type HangingTransaction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1551,7 +1739,7 @@ type HangingTransaction struct {
 
 func (x *HangingTransaction) Reset() {
 	*x = HangingTransaction{}
-	mi := &file_proto_client_proto_msgTypes[17]
+	mi := &file_proto_client_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1751,7 @@ func (x *HangingTransaction) String() string {
 func (*HangingTransaction) ProtoMessage() {}
 
 func (x *HangingTransaction) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[17]
+	mi := &file_proto_client_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1764,7 @@ func (x *HangingTransaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HangingTransaction.ProtoReflect.Descriptor instead.
 func (*HangingTransaction) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{17}
+	return file_proto_client_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HangingTransaction) GetTopic() string {
@@ -1627,7 +1815,7 @@ type Difference struct {
 
 func (x *Difference) Reset() {
 	*x = Difference{}
-	mi := &file_proto_client_proto_msgTypes[18]
+	mi := &file_proto_client_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1827,7 @@ func (x *Difference) String() string {
 func (*Difference) ProtoMessage() {}
 
 func (x *Difference) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[18]
+	mi := &file_proto_client_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1840,7 @@ func (x *Difference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Difference.ProtoReflect.Descriptor instead.
 func (*Difference) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{18}
+	return file_proto_client_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Difference) GetTopic() string {
@@ -1694,7 +1882,7 @@ type LogSize struct {
 
 func (x *LogSize) Reset() {
 	*x = LogSize{}
-	mi := &file_proto_client_proto_msgTypes[19]
+	mi := &file_proto_client_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +1894,7 @@ func (x *LogSize) String() string {
 func (*LogSize) ProtoMessage() {}
 
 func (x *LogSize) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[19]
+	mi := &file_proto_client_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +1907,7 @@ func (x *LogSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogSize.ProtoReflect.Descriptor instead.
 func (*LogSize) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{19}
+	return file_proto_client_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LogSize) GetTopic() string {
@@ -1756,7 +1944,7 @@ type ConsumerGroup struct {
 
 func (x *ConsumerGroup) Reset() {
 	*x = ConsumerGroup{}
-	mi := &file_proto_client_proto_msgTypes[20]
+	mi := &file_proto_client_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1956,7 @@ func (x *ConsumerGroup) String() string {
 func (*ConsumerGroup) ProtoMessage() {}
 
 func (x *ConsumerGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[20]
+	mi := &file_proto_client_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1969,7 @@ func (x *ConsumerGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerGroup.ProtoReflect.Descriptor instead.
 func (*ConsumerGroup) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{20}
+	return file_proto_client_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ConsumerGroup) GetId() string {
@@ -1822,7 +2010,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_proto_client_proto_msgTypes[21]
+	mi := &file_proto_client_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1834,7 +2022,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[21]
+	mi := &file_proto_client_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1847,7 +2035,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{21}
+	return file_proto_client_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GroupMember) GetClientId() string {
@@ -1877,7 +2065,7 @@ type CommittedOffset struct {
 
 func (x *CommittedOffset) Reset() {
 	*x = CommittedOffset{}
-	mi := &file_proto_client_proto_msgTypes[22]
+	mi := &file_proto_client_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +2077,7 @@ func (x *CommittedOffset) String() string {
 func (*CommittedOffset) ProtoMessage() {}
 
 func (x *CommittedOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[22]
+	mi := &file_proto_client_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2090,7 @@ func (x *CommittedOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommittedOffset.ProtoReflect.Descriptor instead.
 func (*CommittedOffset) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{22}
+	return file_proto_client_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CommittedOffset) GetTopic() string {
@@ -1941,7 +2129,7 @@ type NodesRequest struct {
 
 func (x *NodesRequest) Reset() {
 	*x = NodesRequest{}
-	mi := &file_proto_client_proto_msgTypes[23]
+	mi := &file_proto_client_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1953,7 +2141,7 @@ func (x *NodesRequest) String() string {
 func (*NodesRequest) ProtoMessage() {}
 
 func (x *NodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[23]
+	mi := &file_proto_client_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1966,7 +2154,7 @@ func (x *NodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesRequest.ProtoReflect.Descriptor instead.
 func (*NodesRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{23}
+	return file_proto_client_proto_rawDescGZIP(), []int{25}
 }
 
 type NodesResponse struct {
@@ -1978,7 +2166,7 @@ type NodesResponse struct {
 
 func (x *NodesResponse) Reset() {
 	*x = NodesResponse{}
-	mi := &file_proto_client_proto_msgTypes[24]
+	mi := &file_proto_client_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1990,7 +2178,7 @@ func (x *NodesResponse) String() string {
 func (*NodesResponse) ProtoMessage() {}
 
 func (x *NodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[24]
+	mi := &file_proto_client_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2003,7 +2191,7 @@ func (x *NodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesResponse.ProtoReflect.Descriptor instead.
 func (*NodesResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{24}
+	return file_proto_client_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *NodesResponse) GetNodes() []*Node {
@@ -2028,7 +2216,7 @@ type AdministerRequest struct {
 
 func (x *AdministerRequest) Reset() {
 	*x = AdministerRequest{}
-	mi := &file_proto_client_proto_msgTypes[25]
+	mi := &file_proto_client_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2228,7 @@ func (x *AdministerRequest) String() string {
 func (*AdministerRequest) ProtoMessage() {}
 
 func (x *AdministerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[25]
+	mi := &file_proto_client_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2241,7 @@ func (x *AdministerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdministerRequest.ProtoReflect.Descriptor instead.
 func (*AdministerRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{25}
+	return file_proto_client_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AdministerRequest) GetCommand() []byte {
@@ -2093,7 +2281,7 @@ type AdministerResponse struct {
 
 func (x *AdministerResponse) Reset() {
 	*x = AdministerResponse{}
-	mi := &file_proto_client_proto_msgTypes[26]
+	mi := &file_proto_client_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2105,7 +2293,7 @@ func (x *AdministerResponse) String() string {
 func (*AdministerResponse) ProtoMessage() {}
 
 func (x *AdministerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[26]
+	mi := &file_proto_client_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2118,7 +2306,7 @@ func (x *AdministerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdministerResponse.ProtoReflect.Descriptor instead.
 func (*AdministerResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{26}
+	return file_proto_client_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AdministerResponse) GetErr() int32 {
@@ -2174,7 +2362,7 @@ type ClusterRequest struct {
 
 func (x *ClusterRequest) Reset() {
 	*x = ClusterRequest{}
-	mi := &file_proto_client_proto_msgTypes[27]
+	mi := &file_proto_client_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2374,7 @@ func (x *ClusterRequest) String() string {
 func (*ClusterRequest) ProtoMessage() {}
 
 func (x *ClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[27]
+	mi := &file_proto_client_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2387,7 @@ func (x *ClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRequest.ProtoReflect.Descriptor instead.
 func (*ClusterRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{27}
+	return file_proto_client_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ClusterRequest) GetLinearizable() bool {
@@ -2243,7 +2431,7 @@ type ClusterResponse struct {
 
 func (x *ClusterResponse) Reset() {
 	*x = ClusterResponse{}
-	mi := &file_proto_client_proto_msgTypes[28]
+	mi := &file_proto_client_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2443,7 @@ func (x *ClusterResponse) String() string {
 func (*ClusterResponse) ProtoMessage() {}
 
 func (x *ClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[28]
+	mi := &file_proto_client_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2456,7 @@ func (x *ClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterResponse.ProtoReflect.Descriptor instead.
 func (*ClusterResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{28}
+	return file_proto_client_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ClusterResponse) GetErr() int32 {
@@ -2303,7 +2491,7 @@ type TransferLeaderRequest struct {
 
 func (x *TransferLeaderRequest) Reset() {
 	*x = TransferLeaderRequest{}
-	mi := &file_proto_client_proto_msgTypes[29]
+	mi := &file_proto_client_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2315,7 +2503,7 @@ func (x *TransferLeaderRequest) String() string {
 func (*TransferLeaderRequest) ProtoMessage() {}
 
 func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[29]
+	mi := &file_proto_client_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2328,7 +2516,7 @@ func (x *TransferLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{29}
+	return file_proto_client_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TransferLeaderRequest) GetTopic() string {
@@ -2363,7 +2551,7 @@ type TransferLeaderResponse struct {
 
 func (x *TransferLeaderResponse) Reset() {
 	*x = TransferLeaderResponse{}
-	mi := &file_proto_client_proto_msgTypes[30]
+	mi := &file_proto_client_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2563,7 @@ func (x *TransferLeaderResponse) String() string {
 func (*TransferLeaderResponse) ProtoMessage() {}
 
 func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[30]
+	mi := &file_proto_client_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2576,7 @@ func (x *TransferLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeaderResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{30}
+	return file_proto_client_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TransferLeaderResponse) GetErr() int32 {
@@ -2414,7 +2602,7 @@ type NewProducerIDRequest struct {
 
 func (x *NewProducerIDRequest) Reset() {
 	*x = NewProducerIDRequest{}
-	mi := &file_proto_client_proto_msgTypes[31]
+	mi := &file_proto_client_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2614,7 @@ func (x *NewProducerIDRequest) String() string {
 func (*NewProducerIDRequest) ProtoMessage() {}
 
 func (x *NewProducerIDRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[31]
+	mi := &file_proto_client_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2627,7 @@ func (x *NewProducerIDRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewProducerIDRequest.ProtoReflect.Descriptor instead.
 func (*NewProducerIDRequest) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{31}
+	return file_proto_client_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NewProducerIDRequest) GetTimeoutMs() int64 {
@@ -2459,7 +2647,7 @@ type NewProducerIDResponse struct {
 
 func (x *NewProducerIDResponse) Reset() {
 	*x = NewProducerIDResponse{}
-	mi := &file_proto_client_proto_msgTypes[32]
+	mi := &file_proto_client_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +2659,7 @@ func (x *NewProducerIDResponse) String() string {
 func (*NewProducerIDResponse) ProtoMessage() {}
 
 func (x *NewProducerIDResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_proto_client_proto_msgTypes[32]
+	mi := &file_proto_client_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2672,7 @@ func (x *NewProducerIDResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewProducerIDResponse.ProtoReflect.Descriptor instead.
 func (*NewProducerIDResponse) Descriptor() ([]byte, []int) {
-	return file_proto_client_proto_rawDescGZIP(), []int{32}
+	return file_proto_client_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NewProducerIDResponse) GetErr() int32 {
@@ -2628,7 +2816,7 @@ const file_proto_client_proto_rawDesc = "" +
 	" \x01(\rR\n" +
 	"firstStart\x125\n" +
 	"\adetails\x18\v \x01(\v2\x1b.lockstep.client.v1.DetailsR\adetailsB\x11\n" +
-	"\x0f_clock_ahead_ms\"\x96\x04\n" +
+	"\x0f_clock_ahead_ms\"\xca\x04\n" +
 	"\aDetails\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x01 \x01(\x04R\rdiskFreeBytes\x12&\n" +
 	"\x0fdisk_size_bytes\x18\x02 \x01(\x04R\rdiskSizeBytes\x12!\n" +
@@ -2643,7 +2831,26 @@ const file_proto_client_proto_rawDesc = "" +
 	" \x01(\tR\vcannotServe\x12\x18\n" +
 	"\aservice\x18\v \x01(\tR\aservice\x12\x1f\n" +
 	"\vservice_why\x18\f \x01(\tR\n" +
-	"serviceWhy\"\xa5\x01\n" +
+	"serviceWhy\x122\n" +
+	"\x06copies\x18\r \x01(\v2\x1a.lockstep.client.v1.CopiesR\x06copies\"V\n" +
+	"\x06Copies\x12\x12\n" +
+	"\x04busy\x18\x01 \x03(\x04R\x04busy\x128\n" +
+	"\n" +
+	"leaderless\x18\x02 \x03(\v2\x18.lockstep.client.v1.CopyR\n" +
+	"leaderless\"\x83\x02\n" +
+	"\x04Copy\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\x04R\x04node\x12\x18\n" +
+	"\areplica\x18\x03 \x01(\x04R\areplica\x12\x18\n" +
+	"\amembers\x18\x04 \x01(\fR\amembers\x12\x12\n" +
+	"\x04term\x18\x05 \x01(\x04R\x04term\x12\x1b\n" +
+	"\tlast_term\x18\x06 \x01(\x04R\blastTerm\x12\x12\n" +
+	"\x04last\x18\a \x01(\x04R\x04last\x12\x14\n" +
+	"\x05start\x18\b \x01(\x03R\x05start\x12\x10\n" +
+	"\x03end\x18\t \x01(\x03R\x03end\x12\x18\n" +
+	"\atargets\x18\n" +
+	" \x03(\x04R\atargets\x12\x16\n" +
+	"\x06others\x18\v \x03(\x04R\x06others\"\xa5\x01\n" +
 	"\x12HangingTransaction\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1f\n" +
@@ -2739,7 +2946,7 @@ func file_proto_client_proto_rawDescGZIP() []byte {
 	return file_proto_client_proto_rawDescData
 }
 
-var file_proto_client_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_proto_client_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_proto_client_proto_goTypes = []any{
 	(*ProduceRequest)(nil),         // 0: lockstep.client.v1.ProduceRequest
 	(*ProduceResponse)(nil),        // 1: lockstep.client.v1.ProduceResponse
@@ -2758,22 +2965,24 @@ var file_proto_client_proto_goTypes = []any{
 	(*Setting)(nil),                // 14: lockstep.client.v1.Setting
 	(*StatusResponse)(nil),         // 15: lockstep.client.v1.StatusResponse
 	(*Details)(nil),                // 16: lockstep.client.v1.Details
-	(*HangingTransaction)(nil),     // 17: lockstep.client.v1.HangingTransaction
-	(*Difference)(nil),             // 18: lockstep.client.v1.Difference
-	(*LogSize)(nil),                // 19: lockstep.client.v1.LogSize
-	(*ConsumerGroup)(nil),          // 20: lockstep.client.v1.ConsumerGroup
-	(*GroupMember)(nil),            // 21: lockstep.client.v1.GroupMember
-	(*CommittedOffset)(nil),        // 22: lockstep.client.v1.CommittedOffset
-	(*NodesRequest)(nil),           // 23: lockstep.client.v1.NodesRequest
-	(*NodesResponse)(nil),          // 24: lockstep.client.v1.NodesResponse
-	(*AdministerRequest)(nil),      // 25: lockstep.client.v1.AdministerRequest
-	(*AdministerResponse)(nil),     // 26: lockstep.client.v1.AdministerResponse
-	(*ClusterRequest)(nil),         // 27: lockstep.client.v1.ClusterRequest
-	(*ClusterResponse)(nil),        // 28: lockstep.client.v1.ClusterResponse
-	(*TransferLeaderRequest)(nil),  // 29: lockstep.client.v1.TransferLeaderRequest
-	(*TransferLeaderResponse)(nil), // 30: lockstep.client.v1.TransferLeaderResponse
-	(*NewProducerIDRequest)(nil),   // 31: lockstep.client.v1.NewProducerIDRequest
-	(*NewProducerIDResponse)(nil),  // 32: lockstep.client.v1.NewProducerIDResponse
+	(*Copies)(nil),                 // 17: lockstep.client.v1.Copies
+	(*Copy)(nil),                   // 18: lockstep.client.v1.Copy
+	(*HangingTransaction)(nil),     // 19: lockstep.client.v1.HangingTransaction
+	(*Difference)(nil),             // 20: lockstep.client.v1.Difference
+	(*LogSize)(nil),                // 21: lockstep.client.v1.LogSize
+	(*ConsumerGroup)(nil),          // 22: lockstep.client.v1.ConsumerGroup
+	(*GroupMember)(nil),            // 23: lockstep.client.v1.GroupMember
+	(*CommittedOffset)(nil),        // 24: lockstep.client.v1.CommittedOffset
+	(*NodesRequest)(nil),           // 25: lockstep.client.v1.NodesRequest
+	(*NodesResponse)(nil),          // 26: lockstep.client.v1.NodesResponse
+	(*AdministerRequest)(nil),      // 27: lockstep.client.v1.AdministerRequest
+	(*AdministerResponse)(nil),     // 28: lockstep.client.v1.AdministerResponse
+	(*ClusterRequest)(nil),         // 29: lockstep.client.v1.ClusterRequest
+	(*ClusterResponse)(nil),        // 30: lockstep.client.v1.ClusterResponse
+	(*TransferLeaderRequest)(nil),  // 31: lockstep.client.v1.TransferLeaderRequest
+	(*TransferLeaderResponse)(nil), // 32: lockstep.client.v1.TransferLeaderResponse
+	(*NewProducerIDRequest)(nil),   // 33: lockstep.client.v1.NewProducerIDRequest
+	(*NewProducerIDResponse)(nil),  // 34: lockstep.client.v1.NewProducerIDResponse
 }
 var file_proto_client_proto_depIdxs = []int32{
 	11, // 0: lockstep.client.v1.Partition.damaged:type_name -> lockstep.client.v1.DamagedRange
@@ -2782,42 +2991,44 @@ var file_proto_client_proto_depIdxs = []int32{
 	12, // 3: lockstep.client.v1.StatusResponse.metadata:type_name -> lockstep.client.v1.MetadataResponse
 	14, // 4: lockstep.client.v1.StatusResponse.settings:type_name -> lockstep.client.v1.Setting
 	16, // 5: lockstep.client.v1.StatusResponse.details:type_name -> lockstep.client.v1.Details
-	19, // 6: lockstep.client.v1.Details.logs:type_name -> lockstep.client.v1.LogSize
-	20, // 7: lockstep.client.v1.Details.groups:type_name -> lockstep.client.v1.ConsumerGroup
-	17, // 8: lockstep.client.v1.Details.hanging:type_name -> lockstep.client.v1.HangingTransaction
-	18, // 9: lockstep.client.v1.Details.differences:type_name -> lockstep.client.v1.Difference
-	21, // 10: lockstep.client.v1.ConsumerGroup.members:type_name -> lockstep.client.v1.GroupMember
-	22, // 11: lockstep.client.v1.ConsumerGroup.offsets:type_name -> lockstep.client.v1.CommittedOffset
-	9,  // 12: lockstep.client.v1.NodesResponse.nodes:type_name -> lockstep.client.v1.Node
-	0,  // 13: lockstep.client.v1.Client.Produce:input_type -> lockstep.client.v1.ProduceRequest
-	0,  // 14: lockstep.client.v1.Client.ProduceMany:input_type -> lockstep.client.v1.ProduceRequest
-	2,  // 15: lockstep.client.v1.Client.Fetch:input_type -> lockstep.client.v1.FetchRequest
-	4,  // 16: lockstep.client.v1.Client.ListOffsets:input_type -> lockstep.client.v1.ListOffsetsRequest
-	6,  // 17: lockstep.client.v1.Client.DeleteRecords:input_type -> lockstep.client.v1.DeleteRecordsRequest
-	8,  // 18: lockstep.client.v1.Client.Metadata:input_type -> lockstep.client.v1.MetadataRequest
-	13, // 19: lockstep.client.v1.Client.Status:input_type -> lockstep.client.v1.StatusRequest
-	23, // 20: lockstep.client.v1.Client.Nodes:input_type -> lockstep.client.v1.NodesRequest
-	25, // 21: lockstep.client.v1.Client.Administer:input_type -> lockstep.client.v1.AdministerRequest
-	27, // 22: lockstep.client.v1.Client.Cluster:input_type -> lockstep.client.v1.ClusterRequest
-	29, // 23: lockstep.client.v1.Client.TransferLeader:input_type -> lockstep.client.v1.TransferLeaderRequest
-	31, // 24: lockstep.client.v1.Client.NewProducerID:input_type -> lockstep.client.v1.NewProducerIDRequest
-	1,  // 25: lockstep.client.v1.Client.Produce:output_type -> lockstep.client.v1.ProduceResponse
-	1,  // 26: lockstep.client.v1.Client.ProduceMany:output_type -> lockstep.client.v1.ProduceResponse
-	3,  // 27: lockstep.client.v1.Client.Fetch:output_type -> lockstep.client.v1.FetchResponse
-	5,  // 28: lockstep.client.v1.Client.ListOffsets:output_type -> lockstep.client.v1.ListOffsetsResponse
-	7,  // 29: lockstep.client.v1.Client.DeleteRecords:output_type -> lockstep.client.v1.DeleteRecordsResponse
-	12, // 30: lockstep.client.v1.Client.Metadata:output_type -> lockstep.client.v1.MetadataResponse
-	15, // 31: lockstep.client.v1.Client.Status:output_type -> lockstep.client.v1.StatusResponse
-	24, // 32: lockstep.client.v1.Client.Nodes:output_type -> lockstep.client.v1.NodesResponse
-	26, // 33: lockstep.client.v1.Client.Administer:output_type -> lockstep.client.v1.AdministerResponse
-	28, // 34: lockstep.client.v1.Client.Cluster:output_type -> lockstep.client.v1.ClusterResponse
-	30, // 35: lockstep.client.v1.Client.TransferLeader:output_type -> lockstep.client.v1.TransferLeaderResponse
-	32, // 36: lockstep.client.v1.Client.NewProducerID:output_type -> lockstep.client.v1.NewProducerIDResponse
-	25, // [25:37] is the sub-list for method output_type
-	13, // [13:25] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	21, // 6: lockstep.client.v1.Details.logs:type_name -> lockstep.client.v1.LogSize
+	22, // 7: lockstep.client.v1.Details.groups:type_name -> lockstep.client.v1.ConsumerGroup
+	19, // 8: lockstep.client.v1.Details.hanging:type_name -> lockstep.client.v1.HangingTransaction
+	20, // 9: lockstep.client.v1.Details.differences:type_name -> lockstep.client.v1.Difference
+	17, // 10: lockstep.client.v1.Details.copies:type_name -> lockstep.client.v1.Copies
+	18, // 11: lockstep.client.v1.Copies.leaderless:type_name -> lockstep.client.v1.Copy
+	23, // 12: lockstep.client.v1.ConsumerGroup.members:type_name -> lockstep.client.v1.GroupMember
+	24, // 13: lockstep.client.v1.ConsumerGroup.offsets:type_name -> lockstep.client.v1.CommittedOffset
+	9,  // 14: lockstep.client.v1.NodesResponse.nodes:type_name -> lockstep.client.v1.Node
+	0,  // 15: lockstep.client.v1.Client.Produce:input_type -> lockstep.client.v1.ProduceRequest
+	0,  // 16: lockstep.client.v1.Client.ProduceMany:input_type -> lockstep.client.v1.ProduceRequest
+	2,  // 17: lockstep.client.v1.Client.Fetch:input_type -> lockstep.client.v1.FetchRequest
+	4,  // 18: lockstep.client.v1.Client.ListOffsets:input_type -> lockstep.client.v1.ListOffsetsRequest
+	6,  // 19: lockstep.client.v1.Client.DeleteRecords:input_type -> lockstep.client.v1.DeleteRecordsRequest
+	8,  // 20: lockstep.client.v1.Client.Metadata:input_type -> lockstep.client.v1.MetadataRequest
+	13, // 21: lockstep.client.v1.Client.Status:input_type -> lockstep.client.v1.StatusRequest
+	25, // 22: lockstep.client.v1.Client.Nodes:input_type -> lockstep.client.v1.NodesRequest
+	27, // 23: lockstep.client.v1.Client.Administer:input_type -> lockstep.client.v1.AdministerRequest
+	29, // 24: lockstep.client.v1.Client.Cluster:input_type -> lockstep.client.v1.ClusterRequest
+	31, // 25: lockstep.client.v1.Client.TransferLeader:input_type -> lockstep.client.v1.TransferLeaderRequest
+	33, // 26: lockstep.client.v1.Client.NewProducerID:input_type -> lockstep.client.v1.NewProducerIDRequest
+	1,  // 27: lockstep.client.v1.Client.Produce:output_type -> lockstep.client.v1.ProduceResponse
+	1,  // 28: lockstep.client.v1.Client.ProduceMany:output_type -> lockstep.client.v1.ProduceResponse
+	3,  // 29: lockstep.client.v1.Client.Fetch:output_type -> lockstep.client.v1.FetchResponse
+	5,  // 30: lockstep.client.v1.Client.ListOffsets:output_type -> lockstep.client.v1.ListOffsetsResponse
+	7,  // 31: lockstep.client.v1.Client.DeleteRecords:output_type -> lockstep.client.v1.DeleteRecordsResponse
+	12, // 32: lockstep.client.v1.Client.Metadata:output_type -> lockstep.client.v1.MetadataResponse
+	15, // 33: lockstep.client.v1.Client.Status:output_type -> lockstep.client.v1.StatusResponse
+	26, // 34: lockstep.client.v1.Client.Nodes:output_type -> lockstep.client.v1.NodesResponse
+	28, // 35: lockstep.client.v1.Client.Administer:output_type -> lockstep.client.v1.AdministerResponse
+	30, // 36: lockstep.client.v1.Client.Cluster:output_type -> lockstep.client.v1.ClusterResponse
+	32, // 37: lockstep.client.v1.Client.TransferLeader:output_type -> lockstep.client.v1.TransferLeaderResponse
+	34, // 38: lockstep.client.v1.Client.NewProducerID:output_type -> lockstep.client.v1.NewProducerIDResponse
+	27, // [27:39] is the sub-list for method output_type
+	15, // [15:27] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_proto_client_proto_init() }
@@ -2832,7 +3043,7 @@ func file_proto_client_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_proto_client_proto_rawDesc), len(file_proto_client_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -4,9 +4,9 @@
 // 	protoc        v7.35.1
 // source: proto/replicas.proto
 
-// Operator to node: the replicas of a partition that has stopped because they
-// differ. Errors are gRPC statuses. FAILED_PRECONDITION means that the node has
-// no such replica.
+// Operator to node: the replicas of a partition that has stopped, because they
+// differ or too few are left. Errors are gRPC statuses. FAILED_PRECONDITION means
+// that the node has no such replica.
 
 package clientpb
 
@@ -305,11 +305,108 @@ func (*ChooseResponse) Descriptor() ([]byte, []int) {
 	return file_proto_replicas_proto_rawDescGZIP(), []int{4}
 }
 
+// See engine.Recovery.
+type RecoverRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Copy          *Copy                  `protobuf:"bytes,1,opt,name=copy,proto3" json:"copy,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	Index         uint64                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecoverRequest) Reset() {
+	*x = RecoverRequest{}
+	mi := &file_proto_replicas_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecoverRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecoverRequest) ProtoMessage() {}
+
+func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_proto_replicas_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
+func (*RecoverRequest) Descriptor() ([]byte, []int) {
+	return file_proto_replicas_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RecoverRequest) GetCopy() *Copy {
+	if x != nil {
+		return x.Copy
+	}
+	return nil
+}
+
+func (x *RecoverRequest) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *RecoverRequest) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+type RecoverResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecoverResponse) Reset() {
+	*x = RecoverResponse{}
+	mi := &file_proto_replicas_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecoverResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecoverResponse) ProtoMessage() {}
+
+func (x *RecoverResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_proto_replicas_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecoverResponse.ProtoReflect.Descriptor instead.
+func (*RecoverResponse) Descriptor() ([]byte, []int) {
+	return file_proto_replicas_proto_rawDescGZIP(), []int{6}
+}
+
 var File_proto_replicas_proto protoreflect.FileDescriptor
 
 const file_proto_replicas_proto_rawDesc = "" +
 	"\n" +
-	"\x14proto/replicas.proto\x12\x12lockstep.client.v1\"`\n" +
+	"\x14proto/replicas.proto\x12\x12lockstep.client.v1\x1a\x12proto/client.proto\"`\n" +
 	"\x12ReadStoppedRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
@@ -327,10 +424,16 @@ const file_proto_replicas_proto_rawDesc = "" +
 	"\rChooseRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\"\x10\n" +
-	"\x0eChooseResponse2\xbb\x01\n" +
+	"\x0eChooseResponse\"h\n" +
+	"\x0eRecoverRequest\x12,\n" +
+	"\x04copy\x18\x01 \x01(\v2\x18.lockstep.client.v1.CopyR\x04copy\x12\x12\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\"\x11\n" +
+	"\x0fRecoverResponse2\x8f\x02\n" +
 	"\bReplicas\x12^\n" +
 	"\vReadStopped\x12&.lockstep.client.v1.ReadStoppedRequest\x1a'.lockstep.client.v1.ReadStoppedResponse\x12O\n" +
-	"\x06Choose\x12!.lockstep.client.v1.ChooseRequest\x1a\".lockstep.client.v1.ChooseResponseB7Z5github.com/lockstep-log/lockstep/adapter/rpc/clientpbb\x06proto3"
+	"\x06Choose\x12!.lockstep.client.v1.ChooseRequest\x1a\".lockstep.client.v1.ChooseResponse\x12R\n" +
+	"\aRecover\x12\".lockstep.client.v1.RecoverRequest\x1a#.lockstep.client.v1.RecoverResponseB7Z5github.com/lockstep-log/lockstep/adapter/rpc/clientpbb\x06proto3"
 
 var (
 	file_proto_replicas_proto_rawDescOnce sync.Once
@@ -344,25 +447,31 @@ func file_proto_replicas_proto_rawDescGZIP() []byte {
 	return file_proto_replicas_proto_rawDescData
 }
 
-var file_proto_replicas_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_proto_replicas_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_proto_replicas_proto_goTypes = []any{
 	(*ReadStoppedRequest)(nil),  // 0: lockstep.client.v1.ReadStoppedRequest
 	(*ReadStoppedResponse)(nil), // 1: lockstep.client.v1.ReadStoppedResponse
 	(*SegmentSum)(nil),          // 2: lockstep.client.v1.SegmentSum
 	(*ChooseRequest)(nil),       // 3: lockstep.client.v1.ChooseRequest
 	(*ChooseResponse)(nil),      // 4: lockstep.client.v1.ChooseResponse
+	(*RecoverRequest)(nil),      // 5: lockstep.client.v1.RecoverRequest
+	(*RecoverResponse)(nil),     // 6: lockstep.client.v1.RecoverResponse
+	(*Copy)(nil),                // 7: lockstep.client.v1.Copy
 }
 var file_proto_replicas_proto_depIdxs = []int32{
 	2, // 0: lockstep.client.v1.ReadStoppedResponse.segments:type_name -> lockstep.client.v1.SegmentSum
-	0, // 1: lockstep.client.v1.Replicas.ReadStopped:input_type -> lockstep.client.v1.ReadStoppedRequest
-	3, // 2: lockstep.client.v1.Replicas.Choose:input_type -> lockstep.client.v1.ChooseRequest
-	1, // 3: lockstep.client.v1.Replicas.ReadStopped:output_type -> lockstep.client.v1.ReadStoppedResponse
-	4, // 4: lockstep.client.v1.Replicas.Choose:output_type -> lockstep.client.v1.ChooseResponse
-	3, // [3:5] is the sub-list for method output_type
-	1, // [1:3] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	7, // 1: lockstep.client.v1.RecoverRequest.copy:type_name -> lockstep.client.v1.Copy
+	0, // 2: lockstep.client.v1.Replicas.ReadStopped:input_type -> lockstep.client.v1.ReadStoppedRequest
+	3, // 3: lockstep.client.v1.Replicas.Choose:input_type -> lockstep.client.v1.ChooseRequest
+	5, // 4: lockstep.client.v1.Replicas.Recover:input_type -> lockstep.client.v1.RecoverRequest
+	1, // 5: lockstep.client.v1.Replicas.ReadStopped:output_type -> lockstep.client.v1.ReadStoppedResponse
+	4, // 6: lockstep.client.v1.Replicas.Choose:output_type -> lockstep.client.v1.ChooseResponse
+	6, // 7: lockstep.client.v1.Replicas.Recover:output_type -> lockstep.client.v1.RecoverResponse
+	5, // [5:8] is the sub-list for method output_type
+	2, // [2:5] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_proto_replicas_proto_init() }
@@ -370,13 +479,14 @@ func file_proto_replicas_proto_init() {
 	if File_proto_replicas_proto != nil {
 		return
 	}
+	file_proto_client_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_proto_replicas_proto_rawDesc), len(file_proto_replicas_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

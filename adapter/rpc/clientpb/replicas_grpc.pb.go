@@ -4,9 +4,9 @@
 // - protoc             v7.35.1
 // source: proto/replicas.proto
 
-// Operator to node: the replicas of a partition that has stopped because they
-// differ. Errors are gRPC statuses. FAILED_PRECONDITION means that the node has
-// no such replica.
+// Operator to node: the replicas of a partition that has stopped, because they
+// differ or too few are left. Errors are gRPC statuses. FAILED_PRECONDITION means
+// that the node has no such replica.
 
 package clientpb
 
@@ -25,6 +25,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Replicas_ReadStopped_FullMethodName = "/lockstep.client.v1.Replicas/ReadStopped"
 	Replicas_Choose_FullMethodName      = "/lockstep.client.v1.Replicas/Choose"
+	Replicas_Recover_FullMethodName     = "/lockstep.client.v1.Replicas/Recover"
 )
 
 // ReplicasClient is the client API for Replicas service.
@@ -36,6 +37,8 @@ type ReplicasClient interface {
 	// Let the partition continue with this node's replica. The others lose what it
 	// lacks. Send it to one node only.
 	Choose(ctx context.Context, in *ChooseRequest, opts ...grpc.CallOption) (*ChooseResponse, error)
+	// Let a partition that cannot elect a leader continue with this node's copy.
+	Recover(ctx context.Context, in *RecoverRequest, opts ...grpc.CallOption) (*RecoverResponse, error)
 }
 
 type replicasClient struct {
@@ -66,6 +69,16 @@ func (c *replicasClient) Choose(ctx context.Context, in *ChooseRequest, opts ...
 	return out, nil
 }
 
+func (c *replicasClient) Recover(ctx context.Context, in *RecoverRequest, opts ...grpc.CallOption) (*RecoverResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RecoverResponse)
+	err := c.cc.Invoke(ctx, Replicas_Recover_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ReplicasServer is the server API for Replicas service.
 // All implementations must embed UnimplementedReplicasServer
 // for forward compatibility.
@@ -75,6 +88,8 @@ type ReplicasServer interface {
 	// Let the partition continue with this node's replica. The others lose what it
 	// lacks. Send it to one node only.
 	Choose(context.Context, *ChooseRequest) (*ChooseResponse, error)
+	// Let a partition that cannot elect a leader continue with this node's copy.
+	Recover(context.Context, *RecoverRequest) (*RecoverResponse, error)
 	mustEmbedUnimplementedReplicasServer()
 }
 
@@ -90,6 +105,9 @@ func (UnimplementedReplicasServer) ReadStopped(context.Context, *ReadStoppedRequ
 }
 func (UnimplementedReplicasServer) Choose(context.Context, *ChooseRequest) (*ChooseResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Choose not implemented")
+}
+func (UnimplementedReplicasServer) Recover(context.Context, *RecoverRequest) (*RecoverResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Recover not implemented")
 }
 func (UnimplementedReplicasServer) mustEmbedUnimplementedReplicasServer() {}
 func (UnimplementedReplicasServer) testEmbeddedByValue()                  {}
@@ -148,6 +166,24 @@ func _Replicas_Choose_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Replicas_Recover_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RecoverRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ReplicasServer).Recover(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Replicas_Recover_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ReplicasServer).Recover(ctx, req.(*RecoverRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Replicas_ServiceDesc is the grpc.ServiceDesc for Replicas service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -162,6 +198,10 @@ var Replicas_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Choose",
 			Handler:    _Replicas_Choose_Handler,
+		},
+		{
+			MethodName: "Recover",
+			Handler:    _Replicas_Recover_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
