@@ -109,7 +109,8 @@
 //
 // Kafka keeps the records of a topic for 7 days if retention.ms is not given. So a topic of a Kafka client
 // has that value in Configs without a text, and State.Describe returns it as a default. If somebody has
-// given the 7 days, there is a text.
+// given the 7 days, there is a text. A topic without the setting keeps its records for ever, and
+// State.Describe returns that as its own value.
 //
 // # Promises
 //
