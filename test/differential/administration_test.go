@@ -29,6 +29,11 @@ var administrationPermissions = []permission{
 		when: movesBelowMinISR, nodes: 3,
 		reason: "a partition with fewer replicas than min.insync.replicas could not be written",
 	},
+	{
+		field: `CreatePartitions\.Topics\.ErrorCode|Metadata\.Topics\.Partitions\.(Replicas|ISR)`,
+		when:  func(d *difference) bool { return d.uneven }, nodes: 3, rare: true, final: true,
+		reason: "if partitions differ in their number of replicas, new ones follow partition 0, and in Kafka any",
+	},
 }
 
 const invalidAssignment = "39"

@@ -32,6 +32,8 @@ type difference struct {
 	displaced   bool // see world.displaced
 	begun       bool // see world.begun
 	minISR      int  // see world.minISR
+	uneven      bool // see world.uneven
+	missing     bool // the topic does not exist in Apache Kafka
 }
 
 func (d *difference) String() string {
@@ -78,7 +80,8 @@ func (c *comparison) check(at cursor, k, o string) {
 			c.step, at.field, at.keys, k, o,
 			c.kafka.untimed[at.at], c.kafka.old[at.at], c.kafka.deleted[at.at], c.kafka.compressed[at.at.topic],
 			len(c.kafka.idle[at.at]) > 0, c.kafka.overtaken[at.at], c.ours.displaced[sender(c.step.request)], c.ours.begun[sender(c.step.request)],
-			c.kafka.minISR[at.at.topic],
+			c.kafka.minISR[at.at.topic], c.kafka.uneven[at.at.topic],
+			len(at.keys) > 0 && c.kafka.partitions[place{at.keys[0], 0}] == led{},
 		})
 	}
 }

@@ -83,7 +83,7 @@ func (o *operator) create() kmsg.Request {
 	t.NumPartitions = int32(partitions)
 	t.ReplicationFactor = int16(factor)
 	if o.one(3) {
-		name, value := o.validSetting()
+		name, value := o.validSetting(factor)
 		t.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: name, Value: value}}
 	}
 	faults := []func(){
@@ -202,7 +202,10 @@ func (o *operator) move() kmsg.Request {
 	o.spoil(
 		func() { t.Topic = "missing" },
 		func() { first.Partition = pick(o.draw, int32(len(has)), -1) },
-		func() { first.Replicas = o.wrongNodes(first.Replicas) },
+		func() {
+			first.Replicas = o.wrongNodes(first.Replicas)
+			r.AllowReplicationFactorChange = true // another number of replicas would be a second fault
+		},
 		func() { first.Replicas = nil })
 	for i, p := range t.Partitions { // a fault in the first partition does not stop the others
 		if t.Topic == name && r.AllowReplicationFactorChange && (o.valid || i > 0) {
@@ -223,9 +226,11 @@ var operatorsValues = map[string][]string{
 	"message.timestamp.type": {"CreateTime", "LogAppendTime"},
 }
 
-func (o *operator) validSetting() (name string, value *string) {
+// validSetting returns a setting that Apache Kafka accepts, for partitions with these numbers of replicas.
+func (o *operator) validSetting(replicas ...int) (name string, value *string) {
 	if o.one(3) {
-		return "min.insync.replicas", new(strconv.Itoa(1 + o.IntN(min(o.nodes, 2))))
+		fewest := slices.Min(replicas)
+		return "min.insync.replicas", new(strconv.Itoa(pick(o.draw, 1, fewest, fewest, fewest, fewest, fewest+1)))
 	}
 	name = pick(o.draw, sortedKeys(operatorsValues)...)
 	return name, new(pick(o.draw, operatorsValues[name]...))
@@ -250,7 +255,7 @@ func (o *operator) alter() kmsg.Request {
 	}}
 	t := &r.Resources[0]
 	c := &t.Configs[0]
-	c.Name, c.Value = o.validSetting()
+	c.Name, c.Value = o.validSetting(o.topics[t.ResourceName]...)
 	switch {
 	case c.Name == "cleanup.policy":
 		c.Op = kmsg.IncrementalAlterConfigOp(o.IntN(4))
@@ -281,7 +286,7 @@ func (o *operator) replace() kmsg.Request {
 	}}
 	t := &r.Resources[0]
 	c := &t.Configs[0]
-	c.Name, c.Value = o.validSetting()
+	c.Name, c.Value = o.validSetting(o.topics[t.ResourceName]...)
 	o.spoil(
 		func() { t.ResourceName = "missing" },
 		func() { c.Name, c.Value = o.wrongSetting() },

@@ -276,7 +276,8 @@ func setting(names ...string) func(*difference) bool {
 // happen if the request has several faults. If the topic is unknown or exists already, both must
 // return that error first, because programs react to it.
 func severalFaults(d *difference) bool {
-	return !d.step.oneFault && !slices.Contains([]string{"0", "3", "36"}, d.kafka) && d.ours != "0"
+	several := !d.step.oneFault || (d.missing && d.ours == unknownPartition)
+	return several && !slices.Contains([]string{"0", "3", "36"}, d.kafka) && d.ours != "0"
 }
 
 func with(f fault) func(*difference) bool {

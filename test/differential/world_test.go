@@ -49,6 +49,7 @@ type world struct {
 	compressed map[string]bool // topics that were told how to compress their records
 	placed     map[string]bool // topics with partitions whose nodes the cluster has chosen
 	minISR     map[string]int  // min.insync.replicas of each topic, when the cluster last described it
+	uneven     map[string]bool // topics that the last change was to grow, and whose partitions differ in replicas
 	sent       []sent          // the batches of idempotent producers in the last produce request
 	peer       *world          // the other cluster
 
@@ -68,14 +69,14 @@ type place struct {
 	partition int32
 }
 
-// led is the leader of a partition and its epoch.
-type led struct{ leader, epoch int32 }
+// led is the leader of a partition, its epoch, and the number of replicas.
+type led struct{ leader, epoch, replicas int32 }
 
 func newWorld(c *cluster, prefix string) *world {
 	return &world{
 		cluster: c, prefix: prefix, ids: map[string][16]byte{}, partitions: map[place]led{}, written: map[stream]position{},
 		untimed: map[place]bool{}, old: map[place]bool{}, deleted: map[place]bool{}, compressed: map[string]bool{},
-		placed: map[string]bool{}, minISR: map[string]int{},
+		placed: map[string]bool{}, minISR: map[string]int{}, uneven: map[string]bool{},
 		instances: map[string][]instance{}, idle: map[place][]int64{}, displaced: map[string]bool{},
 		begun: map[string]bool{}, committer: map[place]string{}, overtaken: map[place]bool{},
 	}
@@ -247,15 +248,10 @@ func (w *world) learn(request kmsg.Request, answer kmsg.Response) {
 	if id := sender(request); id != "" && !mayEnd(request) {
 		w.begun[id] = true
 	}
+	if slices.Contains(administrative, kmsg.Key(request.Key())) {
+		w.noteChange(request)
+	}
 	switch a := answer.(type) {
-	case *kmsg.CreateTopicsResponse:
-		for _, t := range request.(*kmsg.CreateTopicsRequest).Topics {
-			w.placed[t.Topic] = w.placed[t.Topic] || (len(t.ReplicaAssignment) == 0 && len(w.addresses) > 1)
-		}
-	case *kmsg.CreatePartitionsResponse:
-		for _, t := range request.(*kmsg.CreatePartitionsRequest).Topics {
-			w.placed[t.Topic] = w.placed[t.Topic] || (len(t.Assignment) == 0 && len(w.addresses) > 1)
-		}
 	case *kmsg.DescribeConfigsResponse:
 		w.noteMinISR(a)
 	case *kmsg.InitProducerIDResponse:
@@ -283,6 +279,27 @@ func (w *world) learn(request kmsg.Request, answer kmsg.Response) {
 		tidyAborted(a)
 	case *kmsg.ProduceResponse:
 		w.acknowledged(a)
+	default:
+	}
+}
+
+// noteChange notes what an administrative request leaves to the cluster's choice.
+func (w *world) noteChange(request kmsg.Request) {
+	clear(w.uneven)
+	switch r := request.(type) {
+	case *kmsg.CreateTopicsRequest:
+		for _, t := range r.Topics {
+			w.placed[t.Topic] = w.placed[t.Topic] || (len(t.ReplicaAssignment) == 0 && len(w.addresses) > 1)
+		}
+	case *kmsg.CreatePartitionsRequest:
+		for _, t := range r.Topics {
+			w.placed[t.Topic] = w.placed[t.Topic] || (len(t.Assignment) == 0 && len(w.addresses) > 1)
+			for at, p := range w.partitions {
+				if at.topic == t.Topic && p.replicas != w.partitions[place{t.Topic, 0}].replicas {
+					w.uneven[t.Topic] = true
+				}
+			}
+		}
 	default:
 	}
 }
@@ -378,7 +395,7 @@ func (w *world) leaders(node int) (all map[place]led, settled bool, err error) {
 		w.ids[name] = t.TopicID
 		for _, p := range t.Partitions {
 			settled = settled && p.ErrorCode == 0 && p.Leader == p.Replicas[0] && len(p.ISR) == len(p.Replicas)
-			all[place{name, p.Partition}] = led{p.Leader, p.LeaderEpoch}
+			all[place{name, p.Partition}] = led{p.Leader, p.LeaderEpoch, int32(len(p.Replicas))}
 		}
 	}
 	return all, settled, nil
