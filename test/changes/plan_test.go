@@ -13,6 +13,8 @@ require (
 	example.com/a v1.0.0
 	example.com/b v1.0.0 // indirect
 )
+
+ignore ./old
 `
 
 // chosen returns the steps that run if the given files are written, among those that do not run for each change.
@@ -66,6 +68,7 @@ func TestANewRequirementIsNoUpgrade(t *testing.T) {
 		"added in a block": {strings.Replace(goMod, ")", "\texample.com/c v1.0.0\n)", 1), false},
 		"now direct":       {strings.Replace(goMod, " // indirect", "", 1), false},
 		"ignored":          {goMod + "ignore (\n\t./a\n)\n", false},
+		"not ignored":      {strings.Replace(goMod, "ignore ./old", "", 1), false},
 		"upgraded":         {strings.Replace(goMod, "b v1.0.0", "b v1.1.0", 1), true},
 		"replaced":         {goMod + "replace (\n\texample.com/a => ./a\n)\n", true},
 		"newer Go":         {strings.Replace(goMod, "1.26", "1.27", 1), true},

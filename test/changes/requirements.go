@@ -7,7 +7,7 @@ import (
 )
 
 // onlyAddsRequirements reports whether go.mod says all that it said in the commit base, and nothing new but
-// requirements and folders to ignore. It returns false if one of the two files cannot be read.
+// requirements. The folders to ignore do not count. It returns false if one of the two files cannot be read.
 func (r clone) onlyAddsRequirements(base string) bool {
 	oldText, err := r.git("show", base+":go.mod")
 	if err != nil {
@@ -24,15 +24,15 @@ func (r clone) onlyAddsRequirements(base string) bool {
 		}
 	}
 	for directive := range after {
-		if !before[directive] && !strings.HasPrefix(directive, "require ") && !strings.HasPrefix(directive, "ignore ") {
+		if !before[directive] && !strings.HasPrefix(directive, "require ") {
 			return false
 		}
 	}
 	return true
 }
 
-// directives returns the lines of a go.mod file without comments. A line of a block gets the block's verb, as in
-// "require example.com/a v1.0.0".
+// directives returns the lines of a go.mod file without comments and folders to ignore. A line of a block gets the
+// block's verb, as in "require example.com/a v1.0.0".
 func directives(text string) map[string]bool {
 	all := map[string]bool{}
 	verb := ""
@@ -44,7 +44,7 @@ func directives(text string) map[string]bool {
 			verb = ""
 		case strings.HasSuffix(line, "("):
 			verb = strings.TrimSuffix(line, "(")
-		case line != "":
+		case line != "" && !strings.HasPrefix(verb+line, "ignore "):
 			all[verb+line] = true
 		}
 	}
