@@ -121,7 +121,8 @@ func inspectAs(r io.ReaderAt, size int64, name string, alone bool, visit func(In
 		visit(InspectedItem{Length: size, What: "spare journal file, either zeros or a file that was recycled; its contents have no meaning, so nothing is verified"})
 		return nil
 	case strings.HasPrefix(name, "journal.peers-"):
-		visit(InspectedItem{Length: size, What: "how far the journals of other nodes were seen; the node works without this file, so nothing is verified"})
+		visit(InspectedItem{Length: size, What: "how far the journals of other nodes were seen, and when " +
+			"this node last ran; the node works without this file, so nothing is verified"})
 		return nil
 	case alone:
 		return direct.Inspect(r, size, name, func(i wal.Item) { visit(InspectedItem(i)) })

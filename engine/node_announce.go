@@ -59,7 +59,9 @@ func (n *Node) announce(to env.NodeID) {
 	if n.space.out {
 		code = wire.Full
 	}
-	note := announce.Note{Wall: n.env.Clock.Wall(), Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
+	note := announce.Note{Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
+	n.tellClock(&note)
+	note.Progress = n.progressFor(to)
 	if n.service.state != ServiceEnded {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}

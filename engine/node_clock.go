@@ -4,9 +4,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/clocks"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -14,11 +16,13 @@ import (
 // of the nodes determine that time: see package clocks.
 type wallTime struct {
 	clocks clocks.Clocks
-	jumps  clocks.Jumps
+	steps  clocks.Steps  // of this node's own clock
 	began  time.Duration // when this node first evaluated the clocks of the other nodes
 	asked  time.Duration // when this node last evaluated the clocks of the other nodes
 	fresh  bool          // no other node has announced its clock since the last evaluation
 	review due           // when this node next compares its own clock with the majority
+	saves  due           // when storeClockIfUsed is called next
+	used   usage         // what it found last
 	alone  bool          // at the last review, this clock was over clockLimit away from the majority
 
 	// own is this node's wall clock minus its monotonic clock. It was computed when readClocks was
@@ -29,6 +33,13 @@ type wallTime struct {
 	// are wrong after this computer was suspended, because its monotonic clock stood still and the wall
 	// clocks went on. The next announcements of the other nodes correct them.
 	doubted time.Duration
+}
+
+// usage changes when a node writes to its journal or to an unreplicated log, or its clock makes a step.
+type usage struct {
+	journal  journal.Mark
+	newestMs int64
+	step     time.Duration
 }
 
 const (
@@ -59,35 +70,85 @@ const (
 	missedFor = 24 * time.Hour
 )
 
-// readClocks evaluates the newest announcements of the other nodes' wall clocks, and returns this
-// node's own wall clock minus its monotonic clock.
-func (n *Node) readClocks() (own time.Duration) {
+// resumeClock is called when the node begins to serve. It compares the wall clock with the time at which the node
+// last ran. Earlier releases did not store that time, so the newest record then stands for it.
+func (n *Node) resumeClock(saved []byte) {
+	w := &n.wallTime
+	wall := wallOffset(n.env.Clock)
+	now := n.env.Clock.Monotonic()
+	if steps, ok := clocks.Resume(saved, wall, now); ok {
+		w.steps = steps
+	} else if ms := min(n.newestRecordMs(), (wall + now).Milliseconds()); ms > 0 {
+		w.steps = clocks.After(time.Duration(ms)*time.Millisecond, wall, now)
+	} else {
+		w.steps = clocks.Begin(wall)
+	}
+}
+
+// storeClockIfUsed stores the time if a step waits for its day, or the node has written something since the last call.
+// An idle node leaves its disk alone, so after a crash its idle time counts as an outage.
+func (n *Node) storeClockIfUsed() {
+	used := usage{journal: n.journal.Mark(), newestMs: n.newestRecordMs(), step: n.readClocks().Step}
+	if used != n.wallTime.used || used.step != 0 {
+		n.wallTime.used = used
+		n.storeMarksSoon()
+	}
+}
+
+// newestRecordMs returns the largest timestamp in the logs of this node, or 0.
+func (n *Node) newestRecordMs() (ms int64) {
+	for p := range n.hosted() {
+		if log, ok := p.log.(interface{ NewestMs() int64 }); ok && p.serves() {
+			ms = max(ms, log.NewestMs())
+		}
+	}
+	return ms
+}
+
+// saveClock appends to dst what resumeClock needs.
+func (n *Node) saveClock(dst []byte) []byte {
+	return n.wallTime.steps.Save(dst, wallOffset(n.env.Clock), n.env.Clock.Monotonic())
+}
+
+// tellClock adds this node's clock to an announcement.
+func (n *Node) tellClock(note *announce.Note) {
+	now := n.env.Clock.Monotonic()
+	note.Wall = n.env.Clock.Wall()
+	note.Step = n.wallTime.steps.Read(time.Duration(note.Wall)-now, now).Step
+}
+
+// readClocks evaluates the newest announcements of the other nodes' wall clocks, and returns this node's own clock.
+func (n *Node) readClocks() clocks.Clock {
 	w, now := &n.wallTime, n.env.Clock.Monotonic()
+	own := w.steps.Read(wallOffset(n.env.Clock), now)
 	if !w.fresh || now-w.asked >= clockEvery {
 		if w.began == 0 {
 			w.began = now
 		}
 		w.fresh, w.asked = true, now
-		var others []time.Duration
-		silent := 0
-		for _, other := range n.nodes() {
-			if other.ID == n.cfg.Node {
-				continue
-			}
-			if offset, known := n.peers.ClockOffset(other.ID); known {
-				others = append(others, offset)
-			} else if n.awaitsClock(other.ID, now) {
-				silent++
-			}
-		}
-		w.clocks.Set(others, silent)
+		w.clocks.Set(n.otherClocks(own, now))
 	}
-	own = wallOffset(n.env.Clock)
-	if own-w.own > clockStep && w.clocks.Others() > 0 {
+	if own.Wall-w.own > clockStep && w.clocks.Others() > 0 {
 		w.doubted = now + clockDoubt
 	}
-	w.own = own
+	w.own = own.Wall
 	return own
+}
+
+// otherClocks returns the known clocks of the other nodes, and the number of those that this node waits for.
+func (n *Node) otherClocks(own clocks.Clock, now time.Duration) (others []clocks.Clock, silent int) {
+	for _, other := range n.nodes() {
+		switch offset, known := n.peers.ClockOffset(other.ID); {
+		case other.ID == n.cfg.Node:
+		case known && n.peers.Knows(other.ID, announce.ClockSteps):
+			others = append(others, clocks.Clock{Wall: offset, Step: n.peers.Note(other.ID).Step})
+		case known:
+			others = append(others, own.Beside(offset))
+		case n.awaitsClock(other.ID, now):
+			silent++
+		}
+	}
+	return others, silent
 }
 
 func wallOffset(c env.Clock) time.Duration { return time.Duration(c.Wall()) - c.Monotonic() }
@@ -122,8 +183,7 @@ func (n *Node) takesPart(node env.NodeID) bool {
 // clusterTime returns the cluster's time of day, with its earliest and latest possible values. Each
 // value is an offset: added to this node's monotonic time, it gives the time of day.
 func (n *Node) clusterTime() clocks.Time {
-	t := n.wallTime.clocks.Read(n.readClocks())
-	return n.wallTime.jumps.Widen(t, n.env.Clock.Monotonic())
+	return n.wallTime.clocks.Read(n.readClocks())
 }
 
 // unixMs converts an offset to a time of day. It returns this node's monotonic time plus `offset`,
@@ -167,7 +227,7 @@ func (n *Node) expiryMs() int64 {
 // value is negative if this node's clock is behind. The result `known` is false as long as no other
 // node has announced its clock.
 func (n *Node) ClockOffset() (ahead time.Duration, known bool) {
-	own := n.readClocks()
+	own := n.readClocks().Wall
 	return n.wallTime.clocks.Offset(own), n.wallTime.clocks.Others() > 0
 }
 
@@ -175,7 +235,7 @@ func (n *Node) ClockOffset() (ahead time.Duration, known bool) {
 // node should not lead.
 func (n *Node) clockIsOff(node env.NodeID) bool {
 	offset, known := n.peers.ClockOffset(node)
-	return known && !n.wallTime.clocks.Near(offset, n.readClocks(), clockLimit/2)
+	return known && !n.wallTime.clocks.Near(offset, n.readClocks().Wall, clockLimit/2)
 }
 
 // reviewClock checks whether this node's clock is far from the clocks of the majority. If so, it
@@ -187,9 +247,11 @@ func (n *Node) reviewClock(now time.Duration) {
 	if !w.review.passed(now, clockEvery) {
 		return
 	}
-	// clusterTime also detects jumps of the clock, so it is called here at regular times.
-	n.clusterTime()
-	own := n.readClocks()
+	w.steps.Confirm(n.clusterTime())
+	if w.saves.passed(now, clocks.SaveEvery) {
+		n.storeClockIfUsed()
+	}
+	own := n.readClocks().Wall
 	if now < w.doubted {
 		return
 	}

@@ -96,6 +96,9 @@ func (f *watchedFile) Truncate(size int64, done func(error)) {
 	f.File.Truncate(size, f.disk.watch(done))
 }
 
+// Identity implements env.Identifier.
+func (f *watchedFile) Identity() uint64 { return env.IdentityOf(f.File) }
+
 // DropCache implements env.CacheDropper.
 func (f *watchedFile) DropCache(n int64) {
 	if d, ok := f.File.(env.CacheDropper); ok {

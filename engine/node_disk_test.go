@@ -33,6 +33,8 @@ func (d *observedDisk) Open(name string, mode env.OpenMode, done func(env.File, 
 			d.open++
 			d.h.mostOpen = max(d.h.mostOpen, d.open)
 			f = observedFile{File: f, disk: d}
+		} else if err == nil {
+			f = identifiedFile{File: f, identity: d.h.copies + 1}
 		}
 		done(f, err)
 	})

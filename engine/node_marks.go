@@ -19,15 +19,16 @@ import (
 
 // marks has what this node knows about the journals of other nodes.
 type marks struct {
-	nodes []*peerMark // sorted by node
-	store markStore
+	nodes  []*peerMark // sorted by node
+	store  markStore
+	origin origin
 }
 
 // peerMark is the furthest that another node's journal was seen.
 type peerMark struct {
 	node env.NodeID
-	disk uint64
-	mark journal.Mark // its Position is 0 if nothing is known
+	sighting
+	hearsay []sighting // later marks that other nodes have passed on, one for each disk (node_marks_hearsay.go)
 	// accepts says that the other node needs no history, because it has accepted this process. It is not stored.
 	accepts bool
 	// awaited is the latest incarnation of the disk whose history this process has had to ask for. An earlier process of
@@ -56,7 +57,7 @@ func (n *Node) stamp(to env.NodeID) wire.Stamp {
 			s.SeenPosition = known.mark.Position
 		}
 	}
-	if !known.accepts {
+	if !known.accepts || own.Position == 0 { // until the first write, only the history shows how far the journal is
 		s.History = n.journal.History()
 	}
 	return s
@@ -71,16 +72,11 @@ func (n *Node) trusts(f *wire.Frame) bool {
 	switch {
 	case known.awaited != 0 && known.disk == f.Disk && peers.Superseded(f.Incarnation, known.awaited):
 		n.remind(f.From, known.disk, known.awaited)
-	case !f.Stamp.Present, known.mark.Position == 0, known.disk != f.Disk, known.mark.Incarnation == f.Incarnation:
+	case !f.Stamp.Present:
 		return true
 	case heard && p.Disk == f.Disk && p.Incarnation == f.Incarnation:
 		return true // an earlier frame had the history
-	case f.Stamp.History == nil:
-		known.awaited = f.Incarnation
-		n.announce(f.From) // this node has restarted, which the stamp of the answer shows
-	case journal.Lacks(f.Stamp.History, known.mark):
-		n.Send(f.From, wire.Message{Own: markReminder(known)})
-	default:
+	case n.hasAllMarks(f, known):
 		return true
 	}
 	// Two nodes on snapshots may refuse each other. They must still learn about themselves.
@@ -92,21 +88,49 @@ func (n *Node) trusts(f *wire.Frame) bool {
 	return false
 }
 
+// hasAllMarks reports whether the history in a frame has what earlier processes of its sender were seen to write. If
+// not, it answers the sender.
+func (n *Node) hasAllMarks(f *wire.Frame, known *peerMark) bool {
+	for s := range known.sightings {
+		switch {
+		case s.disk != f.Disk, s.mark.Incarnation == f.Incarnation:
+		case f.Stamp.History == nil:
+			if known.disk == f.Disk {
+				known.awaited = f.Incarnation
+			}
+			n.announce(f.From) // this node has restarted, which the stamp of the answer shows
+			return false
+		case journal.Lacks(f.Stamp.History, s.mark):
+			n.Send(f.From, wire.Message{Own: markReminder(s)})
+			return false
+		}
+	}
+	return true
+}
+
 // noteMark remembers the mark in a frame that this node has accepted.
 func (n *Node) noteMark(f *wire.Frame) {
 	known := n.marks.of(f.From)
-	if f.Stamp.Position == 0 || known.mark.Incarnation == f.Incarnation && f.Stamp.Position <= known.mark.Position {
+	mark := journal.Mark{Incarnation: f.Incarnation, Era: f.Stamp.Era, Position: f.Stamp.Position}
+	if known.mark.Incarnation == mark.Incarnation && mark.Position <= known.mark.Position {
+		return
+	}
+	if mark.Position == 0 {
+		mark = journal.Inherited(f.Stamp.History)
+	}
+	if mark.Position == 0 || mark == known.mark {
 		return
 	}
 	known.awaited = 0 // the table of peers refuses older incarnations from now on
-	known.disk, known.mark = f.Disk, journal.Mark{Incarnation: f.Incarnation, Era: f.Stamp.Era, Position: f.Stamp.Position}
+	known.sighting = sighting{disk: f.Disk, mark: mark}
+	known.hearsay = slices.DeleteFunc(known.hearsay, func(s sighting) bool { return s.disk != f.Disk || known.covers(s) })
 	n.storeMarksSoon()
 }
 
 // markReminder returns the message that tells a node how far its journal has been.
-func markReminder(known *peerMark) *wire.Control {
-	o := wire.IncarnationReminder(known.disk, known.mark.Incarnation)
-	o.Term, o.Index = known.mark.Era, known.mark.Position
+func markReminder(s sighting) *wire.Control {
+	o := wire.IncarnationReminder(s.disk, s.mark.Incarnation)
+	o.Term, o.Index = s.mark.Era, s.mark.Position
 	return o
 }
 

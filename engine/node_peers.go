@@ -88,6 +88,7 @@ func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
 			return
 		}
 		status.Note = &note
+		n.learnProgress(note.Progress)
 	}
 	news := n.peers.Announced(from, status, n.members(), n.env.Clock.Monotonic())
 	if news.Settings {

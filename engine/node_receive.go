@@ -44,9 +44,12 @@ func (n *Node) Receive(from env.NodeID, lane env.Lane, b []byte) {
 		n.drop(drops.FrameOutdated, from)
 		return
 	}
+	n.noteAcceptance(&frame)
 	for _, m := range frame.Messages {
 		p := n.byGroup[m.Group]
 		switch {
+		case n.withholds(m):
+			n.drop(drops.FrameEarly, from)
 		case m.Own != nil:
 			n.receiveControl(&frame, p, m)
 		case p != nil:

@@ -249,6 +249,9 @@ func (n *Node) specOf(g env.GroupID) *Partition {
 }
 
 func (n *Node) serve() {
+	n.resumeClock(n.marks.store.clock)
+	n.adoptCopyIfAlone()
+	n.renewMarks()
 	n.service.enter(ServiceLearning, n.env.Clock.Monotonic())
 	n.peers.Tick(n.members(), n.env.Clock.Monotonic())
 	n.announcing.told = n.ownService()

@@ -167,7 +167,7 @@ func (n *Node) judgeService() Service {
 		return ServiceDiskHangs
 	case n.onlyDiskFull():
 		return ServiceDiskFull
-	case !n.knows.catchUp.ended:
+	case !n.knows.catchUp.ended || n.marks.origin.copied:
 		return ServiceCatchingUp
 	case n.peers.IsHidden(n.cfg.Node, n.env.Clock.Monotonic()):
 		return ServiceHidden

@@ -17,6 +17,9 @@ const (
 
 // explainService says what is wrong in the present state of the node.
 func (n *Node) explainService() string {
+	if n.marks.origin.copied && n.Ready() && n.service.state < ServiceServing {
+		return waitsAsCopy
+	}
 	switch n.service.state {
 	case ServiceRecovering:
 		return "the node is still recovering from its directory"

@@ -56,6 +56,7 @@ type host struct {
 	mostOpen    int           // the largest number of files of groups that a process has had open at once
 
 	wallAhead time.Duration // how far the host's wall clock is ahead of the world's time
+	copies    uint64        // how often the files were replaced by copies
 }
 
 func newWorld(t testing.TB, nodes int, tune func(*engine.Config)) *world {

@@ -54,6 +54,8 @@
 //	  9  Service: the flags, the number of broken links, a count, so many pairs of a node and AgoMs, and
 //	     Received unless it is 0 (uvarints)
 //	 10  relayed addresses: for each node its id, and the values of its fields 4 and 7, both with a uvarint length
+//	 11  the step of the wall clock that does not count yet, in nanoseconds (8 bytes, little-endian), unless it is 0
+//	 12  progress of third nodes: for each the node, a disk, an incarnation, an era and a position (uvarints)
 //
 // A reader skips fields with unknown keys, and ignores additional bytes at the end of fields 1, 2
 // and 9. So a later version may add fields and extend these three, and every version can read the

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
@@ -67,6 +68,8 @@ const (
 	// RevisedCommands means that the program knows the metadata commands, and the versions of them, that came
 	// after release 0.8.0.
 	RevisedCommands
+	// ClockSteps means that the program announces Note.Step.
+	ClockSteps
 
 	featureCount
 )
@@ -115,6 +118,10 @@ type Note struct {
 	Service *Service
 	// Relayed has the addresses of nodes that the sender hears, and the receiver does not.
 	Relayed []Relayed
+	// Step is the part of Wall that does not count yet (package clocks).
+	Step time.Duration
+	// Progress says how far the journals of nodes were seen that the sender or the receiver does not hear.
+	Progress []Progress
 }
 
 // Setting returns the value of a setting, and whether the note has it.
@@ -139,6 +146,8 @@ const (
 	stallField     = 8
 	serviceField   = 9
 	relayedField   = 10
+	stepField      = 11
+	progressField  = 12
 )
 
 // Append appends the note's encoding to dst.
@@ -178,6 +187,12 @@ func (n *Note) Append(dst []byte) []byte {
 	if len(n.Relayed) > 0 {
 		dst = appendBytes(dst, relayedField, encodeRelayed(n.Relayed))
 	}
+	if n.Step != 0 {
+		dst = appendFixed(dst, stepField, uint64(n.Step))
+	}
+	if len(n.Progress) > 0 {
+		dst = appendBytes(dst, progressField, AppendProgress(nil, n.Progress))
+	}
 	return dst
 }
 
@@ -210,17 +225,22 @@ func Decode(p []byte) (Note, error) {
 	return n, nil
 }
 
-func (n *Note) read(key uint64, value []byte) error {
+func (n *Note) read(key uint64, value []byte) (err error) {
 	switch key {
-	case wallField, featuresField:
+	case wallField, featuresField, stepField:
 		if len(value) < 8 {
 			return ErrMalformed
 		}
-		if v := binary.LittleEndian.Uint64(value); key == wallField {
+		switch v := binary.LittleEndian.Uint64(value); key {
+		case wallField:
 			n.Wall = int64(v)
-		} else {
+		case stepField:
+			n.Step = time.Duration(v)
+		default:
 			n.Features = Features(v)
 		}
+	case progressField:
+		n.Progress, err = DecodeProgress(value)
 	case kafkaField:
 		n.Kafka = string(value)
 	case programField:
@@ -250,11 +270,14 @@ func (n *Note) read(key uint64, value []byte) error {
 			n.Settings = append(n.Settings, s)
 		}
 	}
-	return nil
+	return err
 }
 
 // Equal reports whether two notes are equal.
 func (n *Note) Equal(other *Note) bool {
+	if n.Step != other.Step || !slices.Equal(n.Progress, other.Progress) {
+		return false
+	}
 	return n.Wall == other.Wall && n.Features == other.Features && n.Kafka == other.Kafka && slices.Equal(n.Settings, other.Settings) &&
 		n.Term == other.Term && slices.Equal(n.Offline, other.Offline) && n.Program == other.Program && slices.Equal(n.Listeners, other.Listeners) &&
 		n.DiskStalls == other.DiskStalls && n.Service.equal(other.Service) && slices.EqualFunc(n.Relayed, other.Relayed, Relayed.equal)

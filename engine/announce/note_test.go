@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 )
@@ -33,6 +34,8 @@ func TestNoteRoundTrip(t *testing.T) {
 		for _, node := range rapid.SliceOfN(rapid.Uint64(), 0, 2).Draw(t, "relayed") {
 			want.Relayed = append(want.Relayed, Relayed{Node: node, Kafka: want.Kafka, Listeners: want.Listeners})
 		}
+		want.Step = time.Duration(rapid.Int64().Draw(t, "clock step"))
+		want.Progress = rapid.SliceOfN(rapid.Make[Progress](), 0, 2).Draw(t, "progress")
 		encoded := want.Append(nil)
 		got, err := Decode(encoded)
 		if err != nil || !got.Equal(&want) {

@@ -10,6 +10,14 @@ import (
 
 const hour = time.Hour
 
+// steady returns clocks that have made no steps.
+func steady(walls ...time.Duration) (all []Clock) {
+	for _, wall := range walls {
+		all = append(all, Clock{Wall: wall})
+	}
+	return all
+}
+
 func TestTheTimeIsThatOfAMajority(t *testing.T) {
 	for name, test := range map[string]struct {
 		own    time.Duration
@@ -35,8 +43,8 @@ func TestTheTimeIsThatOfAMajority(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var c Clocks
-			c.Set(test.others, test.silent)
-			if got := c.Read(test.own); got != test.want {
+			c.Set(steady(test.others...), test.silent)
+			if got := c.Read(Clock{Wall: test.own}); got != test.want {
 				t.Errorf("got %+v, want %+v", got, test.want)
 			}
 		})
@@ -47,12 +55,12 @@ func TestTheTimeIsThatOfAMajority(t *testing.T) {
 // It must change only when both clocks are ahead of it, or both are behind it.
 func TestTimeChangesNoMoreThanNecessary(t *testing.T) {
 	var c Clocks
-	c.Set([]time.Duration{0}, 0)
+	c.Set(steady(0), 0)
 	for _, step := range []struct{ own, other, want time.Duration }{
 		{0, 0, 0}, {hour, 0, 0}, {hour, hour / 2, hour / 2}, {hour, 0, hour / 2}, {0, 0, 0}, {0, -hour, 0}, {-hour / 2, -hour, -hour / 2},
 	} {
-		c.Set([]time.Duration{step.other}, 0)
-		if got := c.Read(step.own).Now; got != step.want {
+		c.Set(steady(step.other), 0)
+		if got := c.Read(Clock{Wall: step.own}).Now; got != step.want {
 			t.Errorf("own clock %v, the other %v: the time is %v, want %v", step.own, step.other, got, step.want)
 		}
 	}
@@ -71,7 +79,7 @@ func TestOffsetIsFromMedianOfOthers(t *testing.T) {
 		"two against two":       {own: hour, others: []time.Duration{0, hour, 0}, want: hour},
 	} {
 		var c Clocks
-		c.Set(test.others, 0)
+		c.Set(steady(test.others...), 0)
 		if got := c.Offset(test.own); got != test.want {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
@@ -98,7 +106,7 @@ func TestAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var c Clocks
-			c.Set(test.others, test.silent)
+			c.Set(steady(test.others...), test.silent)
 			if got := c.Alone(test.clock, test.own, time.Minute); got != test.want {
 				t.Errorf("got %t, want %t", got, test.want)
 			}
@@ -134,8 +142,8 @@ func TestAMinorityDecidesNothing(t *testing.T) {
 			return mute
 		})
 		var c Clocks
-		c.Set(others, silent)
-		got := c.Read(own)
+		c.Set(steady(others...), silent)
+		got := c.Read(Clock{Wall: own})
 		switch {
 		case got.Earliest > got.Now || got.Now > got.Latest:
 			t.Fatalf("out of order: %+v", got)

@@ -49,20 +49,22 @@
 //   - A record that gets its timestamp from the leader gets one that the clocks of a majority allow.
 //     Oracle: honest-timestamps.
 //
-// # When a majority jumps
+// # Steps
 //
 // The clocks of a majority can be wrong at the same time: in a cluster with one node, on nodes that
-// share a machine, or because of one bad time server. If the time jumps by more than ten seconds,
-// the old or the new time may be the right one. So for a day, the range from Earliest to Latest
-// includes both. That leaves a day to correct the clocks before young records are deleted or
-// refused.
+// share a machine, or because of one bad time server. So each node watches its own clock (Steps). If
+// that moves by more than ten seconds, or by more than a minute while the node is down, the old or the
+// new time may be the right one. The node announces the step with its clock, and stores it. Earliest
+// leaves out the steps forward, and Latest the steps back. That leaves a day to correct the clocks
+// before young records are deleted or refused.
+//
+// A step counts once its node has run for a day, in any number of processes. It counts at once as far
+// as the time of a majority confirms it. So a node that was down while the others ran holds nothing back.
 //
 // # Limits
 //
-// If the clocks of a majority are wrong in the same direction when a node starts, it uses their
-// time.
+// A node on a new disk believes its clock.
 //
-// A node that starts cannot tell a jump from a clock that it learns late. If one of the first
-// clocks that it learns is wrong, it may consider that time possible for a day. Old records then stay
-// longer if the clock is behind, and timestamps in the future are accepted if it is ahead.
+// If a majority was down for more than a minute, Earliest continues from where it had stopped, and is
+// behind by that long for a day. No clock can tell an outage from a step.
 package clocks

@@ -126,6 +126,21 @@ type RoomReporter interface {
 	FreeBytes() (free int64, known bool)
 }
 
+// Identifier is a File that can tell itself from a copy.
+type Identifier interface {
+	// Identity returns a number that stays the same as long as the file exists, and that a copy of the file does not
+	// get, unless the whole file system is copied. It returns 0 if there is no such number.
+	Identity() uint64
+}
+
+// IdentityOf returns the identity of a file, or 0 if it is no Identifier.
+func IdentityOf(f File) uint64 {
+	if i, ok := f.(Identifier); ok {
+		return i.Identity()
+	}
+	return 0
+}
+
 // CacheDropper is a File that takes advice about the operating system's cache.
 type CacheDropper interface {
 	// DropCache says that the first n bytes, which are durable, will probably not be read soon. It changes the
