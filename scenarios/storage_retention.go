@@ -42,10 +42,18 @@ func retention() Scenario {
 				// All clocks jump, so nobody can know the right time. For a day, no record may be deleted that
 				// would be too young by either time. If the clocks were an hour behind, a node that starts
 				// later would refuse all records.
+				at := drawNs(more, 8*time.Second, 20*time.Second)
+				ahead := drawNs(more, 11*time.Second, 24*time.Hour)
 				s.Faults = append(s.Faults, cluster.Fault{
-					AtNs: drawNs(more, 8*time.Second, 20*time.Second), Kind: cluster.WallJump, Role: cluster.RoleAll,
-					LatencyNs: pick(more, drawNs(more, 11*time.Second, 24*time.Hour), -drawNs(more, 11*time.Second, 50*time.Minute)),
+					AtNs: at, Kind: cluster.WallJump, Role: cluster.RoleAll,
+					LatencyNs: pick(more, ahead, -drawNs(more, 11*time.Second, 50*time.Minute)),
 				})
+				if more.Chance(1, 2) { // all nodes are down at that moment, or restart soon after it
+					s.Faults = append(s.Faults, cluster.Fault{
+						AtNs: at + drawNs(more, -time.Second, time.Second), ForNs: int64(time.Second),
+						Kind: pick(more, cluster.Crash, cluster.Stop, cluster.PowerLoss), Role: cluster.RoleAll, Mode: "any",
+					})
+				}
 			}
 			return s
 		},

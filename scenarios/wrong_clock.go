@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -35,6 +36,9 @@ func wrongClock() Scenario {
 				})
 				at += drawNs(draw, 3*time.Second, 8*time.Second)
 			}
+			if sim.NewRand(seed, "wrong-clock.restarts", 0).Chance(1, 3) {
+				s.Faults = append(s.Faults, wrongClockFirst(&s, draw, at)...)
+			}
 			s.Faults = append(s.Faults, cluster.Fault{
 				AtNs: at + drawNs(draw, time.Second, 10*time.Second), ForNs: drawNs(draw, 100*time.Millisecond, 2*time.Second),
 				Kind: pick(draw, cluster.Crash, cluster.Stop, cluster.Partition, cluster.PowerLoss), Mode: "any",
@@ -50,6 +54,17 @@ func wrongClock() Scenario {
 			return v.found
 		},
 	}
+}
+
+// wrongClockFirst restarts all nodes, and some of them later than the others. So a node may learn a wrong clock before
+// the right ones.
+func wrongClockFirst(s *cluster.Schedule, draw *sim.Rand, at int64) (faults []cluster.Fault) {
+	for node := range uint64(s.Nodes) {
+		faults = append(faults, cluster.Fault{
+			AtNs: at, ForNs: drawNs(draw, time.Second, 6*time.Second), Kind: cluster.Stop, Nodes: []uint64{node + 1},
+		})
+	}
+	return faults
 }
 
 // ledByRightClocks adds a violation if a node with a wrong clock leads a replicated partition at

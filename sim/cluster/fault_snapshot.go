@@ -13,19 +13,18 @@ import (
 )
 
 // An old copy with Fault.Running is a snapshot. A node must recognize it if it got a frame that the original sent
-// after a later write of entries or a vote, in the process that made this write. This file finds out which nodes these
-// are. It uses the events of the original, and not the positions that the engine reports.
+// after a later write of entries or a vote. This file finds out which nodes these are.
+// It uses the events of the original, and not the positions that the engine reports.
 
 // rememberWithin is how long a node on a sound machine may take to make durable what it has seen.
 const rememberWithin = 2 * time.Second
 
 // snapshot is what has happened since a snapshot was taken.
 type snapshot struct {
-	written []world.Extent  // writes to the journal that began after the snapshot, and after aheadIn was set
-	aheadIn *process        // the latest process that has made such a write durable
-	frames  map[string]bool // by checksum and length, the frames that were sent since; true if the sender had written
-	seenBy  []*process      // processes that got a frame whose sender had written
-	metBy   []*host         // hosts that got one whose sender had restarted, and not written yet
+	written []world.Extent  // writes to the journal that began after the snapshot
+	ahead   bool            // one of them is durable
+	frames  map[string]bool // by checksum and length, the frames that were sent since
+	seenBy  []*process      // processes that got one of them
 	keptBy  []*host         // hosts that must remember that after a restart
 	damages uint64          // how often disks had been damaged when the snapshot was restored
 	fenced  bool            // a process on the snapshot has fenced a replica
@@ -68,7 +67,7 @@ func (p *process) followSnapshotted(e *env.Event) {
 	}
 	s := p.host.old.snapshot
 	promises := e.Kind == env.EventWritten && p.host.old.promises(e)
-	if s == nil || s.aheadIn == p || p.host.old.backup == nil || !p.Ready() {
+	if s == nil || s.ahead || p.host.old.backup == nil || !p.Ready() {
 		return
 	}
 	switch write := (world.Extent{File: e.File, Off: e.Offset, N: e.Length}); e.Kind {
@@ -78,15 +77,15 @@ func (p *process) followSnapshotted(e *env.Event) {
 		}
 	case env.EventPersisted:
 		if slices.Contains(s.written, write) {
-			s.aheadIn, s.written = p, nil
+			s.ahead = true
 		}
 	default:
 	}
 }
 
 func (w *witness) Send(to env.NodeID, lane env.Lane, frame []byte) {
-	if own := &w.p.host.old; own.backup != nil && own.snapshot != nil && own.snapshot.aheadIn != nil {
-		own.snapshot.frames[frameKey(frame)] = own.snapshot.aheadIn == w.p
+	if own := &w.p.host.old; own.backup != nil && own.snapshot != nil && own.snapshot.ahead {
+		own.snapshot.frames[frameKey(frame)] = true
 	}
 	if f, err := wire.Decode(frame); err == nil {
 		w.accepted[to] = f.Stamp.Seen
@@ -106,12 +105,9 @@ func (w *witness) noteAhead(sender *host, f *wire.Frame, frame []byte) {
 		f.Incarnation < w.heard[f.From] || w.accepted[f.From] != f.Incarnation {
 		return
 	}
-	switch written, ahead := s.frames[frameKey(frame)]; {
-	case written:
+	if s.frames[frameKey(frame)] {
 		s.seenBy = append(s.seenBy, w.p)
 		w.awaitKept(s, rememberWithin)
-	case ahead && !slices.Contains(s.metBy, w.p.host):
-		s.metBy = append(s.metBy, w.p.host)
 	}
 }
 
@@ -143,7 +139,7 @@ func (w *witness) recognition(h *host) (r judge.Recognition, saw bool) {
 		return r, false
 	}
 	if !slices.ContainsFunc(s.seenBy, func(p *process) bool { return p.host == own }) {
-		return judge.Recognition{Unreported: true}, slices.Contains(s.metBy, own)
+		return r, false
 	}
 	return judge.Recognition{
 		Forgotten: !slices.Contains(s.seenBy, w.p) && (!slices.Contains(s.keptBy, own) || own.Damage.Any()),

@@ -15,11 +15,11 @@ func TestMajorityError(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 1000 {
 		n := 1 + r.IntN(6)
-		behind, others := []int64{r.Int64N(100)}, []time.Duration(nil)
-		own := time.Duration(-behind[0])
+		behind, others := []int64{r.Int64N(100)}, []clocks.Clock(nil)
+		own := clocks.Clock{Wall: time.Duration(-behind[0])}
 		for range r.IntN(n) {
 			behind = append(behind, r.Int64N(100)-50)
-			others = append(others, time.Duration(-behind[len(behind)-1]))
+			others = append(others, clocks.Clock{Wall: time.Duration(-behind[len(behind)-1])})
 		}
 		var c clocks.Clocks
 		c.Set(others, n-len(behind))

@@ -24,15 +24,25 @@ type Clocks struct {
 type wallErrors struct {
 	aheadNs, behindNs int64
 	offAtNs           sim.Time // when the clock was last wrong by more than leadersError
+
+	offsetNs int64 // its error at the last look
+	// countsNs is how far ahead the clock may be with the steps that count (package clocks), and countsAtStartNs how far
+	// after a restart, when larger steps count at once.
+	countsNs, countsAtStartNs int64
+	// lagsNs is how far behind the clock may be with the steps that count. That is the sum of its movements back and of
+	// the outages that look like steps.
+	lagsNs int64
+
+	process   *view.Process // the newest one that has served
+	startedNs sim.Time      // when it began to
+	storedNs  sim.Time      // the disk has a time that is at least this recent; 0 if it may have none
+	movedNs   int64         // the sum of the movements forward
 }
 
-// learntTime says which time a process has learnt after its start: see learnTime.
+// learntTime says what a process knows about the time.
 type learntTime struct {
-	startedAheadNs int64
-	believedBehind int64 // how far behind the time was that the process has believed possible, in nanoseconds
-	connectedNs    sim.Time
-	knowsTime      bool
-	clocksSince    []sim.Time // from when on the process certainly knows the clock of each host; 0 if it may not
+	storesNs    sim.Time   // when it has certainly stored the time of its start
+	clocksSince []sim.Time // from when on the process certainly knows the clock of each host; 0 if it may not
 }
 
 func newClocks(c *Judge) *Clocks { return &Clocks{Judge: c, hosts: make([]wallErrors, len(c.Hosts))} }
@@ -42,11 +52,6 @@ func (c *Clocks) of(h *view.Host) *wallErrors { return &c.hosts[h.ID-1] }
 // sample is called regularly.
 func (c *Clocks) sample() {
 	c.LookAtClocks()
-	for _, h := range c.Hosts {
-		if h.Process != nil {
-			c.learnTime(h.Process)
-		}
-	}
 	c.lookAtStamps()
 }
 
@@ -69,53 +74,66 @@ type wrongClocks struct {
 	// staleNs is how far behind these timestamps may be. If nodes know an even number of clocks, the time is between
 	// two of them.
 	staleNs int64
-	// seen has how far the clock of any node was ahead at any time, in ascending order.
-	seen []int64
+	// countsNs is how far the time by which nodes delete records may be ahead.
+	countsNs int64
 }
 
 const (
-	// clockJump is the largest movement of the time that nodes believe at once. For a day after a larger one,
-	// they also consider the old time possible, and delete no records that are young by it (package clocks).
-	clockJump = int64(10 * time.Second)
-	// clockLearnt is how long a node must be connected with a majority until it certainly knows the time.
+	// clockStep is the largest movement of a clock that counts at once, and clockGap the largest one across a restart.
+	clockStep = int64(10 * time.Second)
+	clockGap  = int64(time.Minute)
+	// clockLearnt is how long a node must be connected with another one until it certainly knows its clock.
 	clockLearnt = sim.Time(4 * time.Second)
 )
 
-// learnTime records which time a process has learnt after its start. It believes that time, even if the clocks
-// of a majority are wrong.
-func (c *Clocks) learnTime(p *view.Process) {
-	connected := 0
-	if c.learnt.of(p).knowsTime {
-		return
-	}
-	c.learnt.of(p).startedAheadNs = max(c.learnt.of(p).startedAheadNs, c.majority.aheadNs)
-	for _, h := range c.Present() {
-		if h == p.Host || h.Awake() && c.Connected(h, p.Host) {
-			connected++
+// move notes that the error of the clock is offsetNs now. A step may be larger by slackNs and still count at once.
+func (w *wallErrors) move(offsetNs, slackNs int64) {
+	moved := offsetNs - w.offsetNs
+	w.offsetNs = offsetNs
+	w.aheadNs = max(w.aheadNs, offsetNs)
+	w.behindNs = max(w.behindNs, -offsetNs)
+	w.lagsNs += max(-moved, 0)
+	w.movedNs += max(moved, 0)
+	follow := func(countsNs, limitNs int64) int64 {
+		if moved > 0 && moved <= limitNs {
+			countsNs += moved
+		} else if moved != 0 && offsetNs-countsNs <= limitNs { // the node may have missed the movements in between
+			countsNs = max(countsNs, offsetNs)
 		}
-		// A host that is not connected now may have been so for a moment since the last sample.
-		c.learnt.of(p).believedBehind = max(c.learnt.of(p).believedBehind, c.of(h).behindNs)
+		return min(countsNs, w.aheadNs)
 	}
-	switch {
-	case !p.Ready() || 2*connected <= len(c.Present()):
-		c.learnt.of(p).connectedNs = 0
-	case c.learnt.of(p).connectedNs == 0:
-		c.learnt.of(p).connectedNs = c.Now()
-	default:
-		c.learnt.of(p).knowsTime = c.Now()-c.learnt.of(p).connectedNs > clockLearnt
-	}
+	w.countsNs = follow(w.countsNs, clockStep+slackNs)
+	w.countsAtStartNs = follow(w.countsAtStartNs, clockGap+slackNs)
 }
 
-// aheadNs returns how far the time by which a process deletes records may be ahead of the true one. This is
-// the error with which the process has started, and what was added in steps that do not count as a jump.
-func (c *Clocks) aheadNs(p *view.Process) int64 {
-	ahead := c.learnt.of(p).startedAheadNs
-	for _, one := range c.majority.seen {
-		if one > ahead && one-ahead <= clockJump+c.slackNs() {
-			ahead = one
-		}
+// followStarts notes what a new process of a host believes, and what its disk has for the next one.
+func (c *Clocks) followStarts(h *view.Host) {
+	w, p, now := c.of(h), h.Process, c.Now()
+	if h.Blank || h.Unaware || h.Foreign() || h.Damage.Any() {
+		w.storedNs = 0
 	}
-	return min(ahead, c.majority.aheadNs)
+	if p == nil || !p.Ready() {
+		return
+	}
+	if p != w.process {
+		gapNs := now - w.storedNs
+		if w.storedNs == 0 { // the node believes its clock, or the timestamps of its records
+			w.countsAtStartNs = w.aheadNs
+			gapNs += c.Schedule.Workload.AgeNs + c.lateNs()
+		}
+		if w.process != nil && gapNs+w.movedNs > clockGap {
+			w.lagsNs += gapNs
+		}
+		w.countsNs = w.countsAtStartNs
+		w.process = p
+		w.startedNs = max(now, 1)
+	}
+	if c.learnt.of(p).storesNs == 0 || !h.Sound() {
+		c.learnt.of(p).storesNs = now + sim.Time(time.Second)
+	}
+	if now > c.learnt.of(p).storesNs {
+		w.storedNs = w.startedNs
+	}
 }
 
 // clockError has a second for the delay with which a node learns the times of other nodes.
@@ -134,57 +152,41 @@ func (c *Clocks) excusesError(oracle string, offNs, wrongNs int64) bool {
 // LookAtClocks records how wrong the wall clocks are. It is called whenever that may have changed.
 func (c *Clocks) LookAtClocks() {
 	now, present := c.Now(), c.Present()
-	ahead, behind := make([]int64, 0, len(present)), make([]int64, 0, len(present))
-	for _, h := range present {
+	for _, h := range c.Hosts {
 		offset := h.Clock().Wall(now) - world.EpochNs - now
-		c.of(h).aheadNs, c.of(h).behindNs = max(c.of(h).aheadNs, offset), max(c.of(h).behindNs, -offset)
+		c.of(h).move(offset, c.slackNs())
+		c.followStarts(h)
 		if max(offset, -offset) > leadersError {
 			c.of(h).offAtNs = now
 		}
-		if i, known := slices.BinarySearch(c.majority.seen, offset); !known && offset > 0 {
-			c.majority.seen = slices.Insert(c.majority.seen, i, offset)
-		}
-		ahead, behind = append(ahead, c.of(h).aheadNs), append(behind, c.of(h).behindNs)
 	}
-	slices.Sort(ahead)
-	slices.Sort(behind)
-	rest := (len(present) - 1) / 2 // size of the largest possible minority
-	c.majority.aheadNs = max(c.majority.aheadNs, ahead[rest])
-	c.majority.behindNs = max(c.majority.behindNs, behind[rest])
+	ofMajority := func(of func(*wallErrors) int64) int64 {
+		all := make([]int64, 0, len(present))
+		for _, h := range present {
+			all = append(all, of(c.of(h)))
+		}
+		slices.Sort(all)
+		return all[(len(present)-1)/2] // the size of the largest possible minority
+	}
+	m := &c.majority
+	m.aheadNs = max(m.aheadNs, ofMajority(func(w *wallErrors) int64 { return w.aheadNs }))
+	m.behindNs = max(m.behindNs, ofMajority(func(w *wallErrors) int64 { return w.behindNs }))
+	m.countsNs = max(m.countsNs, ofMajority(func(w *wallErrors) int64 { return w.countsNs }))
 }
 
 // behindNs returns how far the earliest time that a node believes possible may be behind the true one. By that
 // time, nodes decide what is old enough to be deleted. It is the latest time that a majority of the clocks have
 // reached (package clocks). The node may not know the clocks of nodes that do not answer, so they do not count
 // as having reached any time. The result known is false if the node may not know the clocks of a majority.
-//
-// A node does not know all clocks while it starts, or after another node has restarted. If those that it knows are far
-// behind, the others look like a jump when it hears of them, and it goes on to believe that the time before it is
-// possible.
 func (c *Clocks) behindNs(h *view.Host) (behind int64, known bool) {
 	c.LookAtClocks()
 	present, heard := c.Present(), []int64(nil)
-	var overheard []int64 // the clocks of nodes that reach this one, but get no answer
 	for _, o := range present {
-		if o == h || o.Awake() && c.Connected(o, h) {
-			heard = append(heard, c.of(o).behindNs)
-		} else if o.Awake() && !c.Link(o.Addr(), h.Addr()).Cut() {
-			overheard = append(overheard, c.of(o).behindNs)
+		if o == h || (o.Awake() && c.Connected(o, h)) {
+			heard = append(heard, c.of(o).lagsNs)
 		}
 	}
-	behind, known = majorityError(heard, len(present))
-	if p := h.Process; p != nil {
-		if !known {
-			if perhaps, enough := majorityError(append(overheard, heard...), len(present)); enough && perhaps > clockJump {
-				c.learnt.of(p).believedBehind = max(c.learnt.of(p).believedBehind, perhaps)
-			}
-		}
-		if known && behind > clockJump {
-			c.learnt.of(p).believedBehind = max(c.learnt.of(p).believedBehind, behind)
-		}
-		behind = max(behind, c.learnt.of(p).believedBehind)
-	}
-	return behind, known
+	return majorityError(heard, len(present))
 }
 
 // lookAtStamps updates wrongClocks.stampsNs and staleNs.
@@ -247,7 +249,7 @@ func majorityError(known []int64, clocks int) (ns int64, ok bool) {
 func (c *Clocks) lateNs() int64 {
 	ahead, behind := int64(0), int64(0)
 	for _, h := range c.Hosts {
-		ahead, behind = max(ahead, c.of(h).aheadNs), max(behind, c.of(h).behindNs)
+		ahead, behind = max(ahead, c.of(h).aheadNs), max(behind, c.of(h).lagsNs)
 	}
 	return ahead + behind
 }

@@ -36,19 +36,22 @@ func withoutNodes(s schedule.Schedule) (*Judge, *world.World) {
 	return j, w
 }
 
-// TestBelievedClocks checks how far a node may follow the clocks of a majority that are ahead: without limit when
-// it starts, and later in steps of at most ten seconds.
+// TestBelievedClocks checks how far a clock that is ahead may count: in steps of at most ten seconds, and after a
+// restart in steps of at most a minute.
 func TestBelievedClocks(t *testing.T) {
 	second := int64(time.Second)
-	for _, x := range []struct{ started, majority, want int64 }{
-		{0, 60, 18}, {0, 9, 9}, {40, 60, 40}, {60, 60, 60}, {18, 60, 18},
+	for _, x := range []struct {
+		offsets         []int64
+		counts, atStart int64
+	}{
+		{[]int64{9, 18, 60}, 18, 60}, {[]int64{9}, 9, 9}, {[]int64{3600}, 0, 0}, {[]int64{3600, 30}, 0, 30},
 	} {
-		c, _ := withoutNodes(schedule.Defaults(1))
-		c.Clocks.majority = wrongClocks{aheadNs: x.majority * second, seen: []int64{9 * second, 18 * second, 60 * second}}
-		p := &view.Process{Host: c.Hosts[0]}
-		c.Clocks.learnt.of(p).startedAheadNs = x.started * second
-		if got := c.Clocks.aheadNs(p); got != x.want*second {
-			t.Errorf("%+v: %v", x, time.Duration(got))
+		var w wallErrors
+		for _, offset := range x.offsets {
+			w.move(offset*second, 0)
+		}
+		if w.countsNs != x.counts*second || w.countsAtStartNs != x.atStart*second {
+			t.Errorf("%+v: %+v", x, w)
 		}
 	}
 }

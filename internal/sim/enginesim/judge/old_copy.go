@@ -27,12 +27,6 @@ var (
 		When: "the node has restarted, and had less than two seconds or no sound disk to store what it had seen", Until: excuse.EndOfRun,
 		EngineLimit: true,
 	})
-	progressUnreported = excuse.Declare(excuse.Excuse{
-		Name: "progress-unreported", Oracles: []string{oracleOldCopy},
-		When:        "the node has seen the other one ahead only between a restart and its first write, when it reports no position of its journal",
-		Until:       excuse.EndOfRun,
-		EngineLimit: true,
-	})
 	snapshotBlurred = excuse.Declare(excuse.Excuse{
 		Name: "snapshot-blurred", Oracles: []string{oracleOldCopy},
 		When: "damage or a start after a fence may hide where the snapshot ends, " +
@@ -44,16 +38,15 @@ var (
 // Recognition says whether a node that has seen another one further ahead must recognize its restored snapshot. It must
 // if all fields are false.
 type Recognition struct {
-	Unreported bool // see the excuse progress-unreported
-	Forgotten  bool // see the excuse progress-forgotten
-	Blurred    bool // see the excuse snapshot-blurred
+	Forgotten bool // see the excuse progress-forgotten
+	Blurred   bool // see the excuse snapshot-blurred
 }
 
 // Accepts is called for each frame that a node sends to a restored snapshot of a node that it has seen further ahead. If
 // the frame names a process on that snapshot as the one that the node accepts, `accepts` is true.
 func (c *Differences) Accepts(node, other env.NodeID, r Recognition, accepts bool) {
-	if c.found.Excuses(oracleOldCopy, snapshotBlurred, r.Blurred) || c.found.Excuses(oracleOldCopy, progressForgotten, r.Forgotten) ||
-		c.found.Excuses(oracleOldCopy, progressUnreported, r.Unreported) {
+	if c.found.Excuses(oracleOldCopy, snapshotBlurred, r.Blurred) ||
+		c.found.Excuses(oracleOldCopy, progressForgotten, r.Forgotten) {
 		return
 	}
 	problem := ""
