@@ -177,7 +177,8 @@
 // whether the timestamps of new records are too far in the future. Nodes announce their clocks to
 // each other (package clocks). If a node's clock is more than a minute away from the clocks of the
 // majority, the node transfers its leadership to other nodes. A node deletes records because of
-// their age only while it knows the clocks of a majority.
+// their age only while it knows the clocks of a majority. A large step of a majority's clocks counts
+// only after a day, also across restarts.
 //
 // # Damage
 //
@@ -243,13 +244,14 @@
 //
 // A copy that was made while the node ran, or that was started often enough, has an incarnation that
 // looks right. So each frame also says how far the sender's journal is durable, and the receivers store
-// that. They refuse a new process whose journal has not come so far (node_marks.go).
+// that. They refuse a new process whose journal has not come so far (node_marks.go), and pass
+// their knowledge on (node_marks_hearsay.go). A directory whose files were copied notices that itself,
+// and waits until enough nodes have accepted it (node_copied.go).
 //
 // Known gaps:
 //
-//   - A copy is not detected by nodes that have not seen the original further ahead. Together with
+//   - A snapshot of a disk is not detected by nodes that know of no later write. Together with
 //     them, it can form a majority that lacks acknowledged entries.
-//   - A process says how far its journal is only after its first write. Until then, its frames show only its incarnation.
 //   - A node that crashes forgets what it saw in its last 50 ms, and after a power loss in its last second.
 //   - The registration does not reveal a copy from an earlier life of the disk (journal.Journal.Life).
 //   - Unreplicated logs continue from the state of the copy.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,6 +30,11 @@ func forgetRecords(t *testing.T, nodes live.Cluster) {
 	backup := t.TempDir()
 	if err := os.CopyFS(backup, os.DirFS(two.Config.Data)); err != nil {
 		t.Fatal(err)
+	}
+	for _, name := range []string{"journal.peers-0", "journal.peers-1"} { // by which a copy would notice that it is one
+		if err := os.Remove(filepath.Join(backup, name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	startAgain(t, two)
 	commandWorks(t, "lost\nlost too\n", "produce", "text", "--server", one.Config.Listen)
