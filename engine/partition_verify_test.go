@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
 const (
@@ -152,10 +153,14 @@ func TestANewLeaderVerifiesAgain(t *testing.T) {
 func TestAMoveToOneReplicaVerifiesItsJournal(t *testing.T) {
 	w := withRecords(t, 3, 2, 1, 3)
 	h := w.nodes[0]
-	for at := int64(16 << 10); at < 48<<10; at += 64 {
-		h.disk.Rot(h.file(t, "journal/j-", ""), at, 1)
-	}
+	w.produce("a", 0, "only in the journal")
+	w.sleep(2 * time.Second)
+	flipping{world: w, value: "only in the journal"}.flipInFile(h, "journal/j-")
 	w.move(groupOfA, 1)
+	w.settled("a", 1)
+	if h.traced(env.EventDamaged) == 0 {
+		t.Error("the move has ended, and the damage was not found")
+	}
 	w.endsWhole(1)
 }
 
@@ -171,6 +176,7 @@ func TestAMoveWaitsForTheNodeWithTheGoodCopy(t *testing.T) {
 }
 
 func TestAMoveWithoutAGoodCopySaysSo(t *testing.T) {
+	shorttest.Skip(t)
 	for name, c := range map[string]struct{ from, to []env.NodeID }{
 		"to fewer nodes":  {[]env.NodeID{1, 2}, []env.NodeID{2}},
 		"to another node": {[]env.NodeID{1}, []env.NodeID{3}},

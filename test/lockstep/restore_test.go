@@ -112,6 +112,27 @@ func TestRestoreElsewhere(t *testing.T) {
 	b.pay(1, "untouched", 2)
 }
 
+// TestASecondRestoreRepeatsNoTerm restores one backup into two clusters, of which the second cannot know the first.
+func TestASecondRestoreRepeatsNoTerm(t *testing.T) {
+	shorttest.Skip(t)
+	t.Parallel()
+	b := newBanks(t, 1, 1)
+	b.start(1)
+	b.pay(1, "saved", 1)
+	saved := b.backup(1)
+	last := b.term(1)
+	for range 2 {
+		other := newBanks(t, 1, 1)
+		succeeds(t, other.restore(saved))
+		other.start(1)
+		term := other.term(1)
+		if term <= last {
+			t.Errorf("the term goes from %d to %d, so fences would refuse the new leader", last, term)
+		}
+		last = term
+	}
+}
+
 func TestRestoreRefuses(t *testing.T) {
 	b := newBanks(t, 1, 2)
 	b.start(1)
