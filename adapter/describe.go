@@ -116,6 +116,8 @@ type PlacementInfo struct {
 	Caught map[uint64]int `json:"caught,omitempty"`
 	// LacksRoom lists the nodes whose new replicas wait for room on the disk.
 	LacksRoom []uint64 `json:"lacksRoom,omitempty"`
+	// Waits is PartitionStatus.MoveWaits.
+	Waits string `json:"waits,omitempty"`
 }
 
 // DescribePartitions returns the partitions of a topic.
@@ -129,6 +131,7 @@ func DescribePartitions(s *metadata.State, t *metadata.Topic, live *Status) []Pl
 			info.Leader, info.ISR = one.Leader, one.ISR
 			if info.Moving {
 				info.Caught = caught(p, one)
+				info.Waits = one.MoveWaits
 				for k := range one.Held {
 					if r := &one.Held[k]; r.Snapshot.LacksBytes > 0 {
 						info.LacksRoom = append(info.LacksRoom, r.Node)

@@ -133,9 +133,13 @@ func (s *Status) partitionTable() Section {
 		if p.Leader == 0 {
 			leader = "none"
 		}
+		note := cmp.Or(p.Fenced, p.Error)
+		if note == "" && p.MoveWaits != "" {
+			note = "the move waits: " + p.MoveWaits
+		}
 		table.Rows = append(table.Rows, []string{
 			p.Topic, strconv.Itoa(int(p.Partition)), leader, strconv.Itoa(int(p.LeaderEpoch)), joinIDs(p.Replicas), joinIDs(p.ISR),
-			strconv.Itoa(p.MinISR), strconv.FormatInt(p.HighWatermark, 10), cmp.Or(p.Fenced, p.Error),
+			strconv.Itoa(p.MinISR), strconv.FormatInt(p.HighWatermark, 10), note,
 		})
 	}
 	return table

@@ -141,6 +141,8 @@ type PartitionStatus struct {
 	LogStart      int64    `json:"logStart"`
 	Bytes         int64    `json:"bytes,omitempty"` // size of the largest replica
 	Fenced        string   `json:"fenced,omitempty"`
+	// MoveWaits says why a move cannot remove the old replicas yet: a copy that stays is damaged or not verified.
+	MoveWaits string `json:"moveWaits,omitempty"`
 	// Takeovers is how often "adapter recover" or "adapter partition choose" has continued the partition
 	// from a single copy. If it is not 0, records may be missing.
 	Takeovers int `json:"takeovers,omitempty"`
@@ -357,7 +359,7 @@ func partitionStatus(p *engine.PartitionStatus) PartitionStatus {
 		Topic: p.Topic, Partition: p.Partition, Group: uint64(p.Group), Leader: uint64(p.Leader),
 		LeaderEpoch: p.LeaderEpoch, Replicas: []uint64{}, ISR: []uint64{}, MinISR: p.MinISR,
 		HighWatermark: p.HighWatermark, LogStart: p.LogStart, Fenced: p.Fenced, applied: p.Applied,
-		Takeovers: replica.Takeovers(p.Applied),
+		Takeovers: replica.Takeovers(p.Applied), MoveWaits: p.MoveWaits,
 	}
 	if p.Err != engine.None {
 		out.Error = p.Err.String()

@@ -155,7 +155,7 @@ func TestAMoveToOneReplicaVerifiesItsJournal(t *testing.T) {
 	h := w.nodes[0]
 	w.produce("a", 0, "only in the journal")
 	w.sleep(2 * time.Second)
-	flipping{world: w, value: "only in the journal"}.flipInFile(h, "journal/j-")
+	flipping{world: w, t: t, value: "only in the journal"}.flipInFile(h, "journal/j-")
 	w.move(groupOfA, 1)
 	w.settled("a", 1)
 	if h.traced(env.EventDamaged) == 0 {

@@ -148,7 +148,7 @@ func metadataResponse(r *clientpb.MetadataResponse) engine.MetadataResponse {
 			Err: engine.Code(p.GetErr()), Leader: env.NodeID(p.GetLeader()), LeaderEpoch: p.GetLeaderEpoch(),
 			Replicas: convert[env.NodeID](p.GetReplicas()), ISR: convert[env.NodeID](p.GetIsr()),
 			MinISR: int(p.GetMinIsr()), HighWatermark: p.GetHighWatermark(), LogStart: p.GetLogStart(),
-			Applied: p.GetApplied(), Fenced: p.GetFenced(), Stack: p.GetStack(),
+			Applied: p.GetApplied(), Fenced: p.GetFenced(), Stack: p.GetStack(), MoveWaits: p.GetMoveWaits(),
 			Replica: env.ReplicaID(p.GetReplica()), State: engine.State(p.GetState()), Learner: p.GetLearner(),
 			Damaged:  damaged(p.GetDamaged()),
 			Snapshot: engine.SnapshotStatus{HereBytes: p.GetSnapshotHereBytes(), TotalBytes: p.GetSnapshotTotalBytes(), LacksBytes: p.GetSnapshotLacksBytes()},
@@ -168,7 +168,7 @@ func metadataResponseToProto(m *engine.MetadataResponse) *clientpb.MetadataRespo
 			Err: int32(p.Err), Leader: uint64(p.Leader), LeaderEpoch: p.LeaderEpoch,
 			Replicas: convert[uint64](p.Replicas), Isr: convert[uint64](p.ISR),
 			MinIsr: size(p.MinISR), HighWatermark: p.HighWatermark, LogStart: p.LogStart,
-			Applied: p.Applied, Fenced: p.Fenced, Stack: p.Stack,
+			Applied: p.Applied, Fenced: p.Fenced, Stack: p.Stack, MoveWaits: p.MoveWaits,
 			Replica: uint64(p.Replica), State: string(p.State), Learner: p.Learner, Damaged: damagedToProto(p.Damaged),
 			SnapshotHereBytes: p.Snapshot.HereBytes, SnapshotTotalBytes: p.Snapshot.TotalBytes, SnapshotLacksBytes: p.Snapshot.LacksBytes,
 		})

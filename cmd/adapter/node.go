@@ -284,6 +284,7 @@ func (a *administration) awaitEmpty(ctx context.Context, id env.NodeID) error {
 			return nil
 		}
 		text := fmt.Sprintf("node %d has %s%s", id, plural(left, "replica"), stuckOn(s, id))
+		text += waitingOn(s, id, a.Status(ctx).Partitions)
 		if text != said {
 			fmt.Fprintln(a.errs, text)
 			said = text
@@ -292,6 +293,18 @@ func (a *administration) awaitEmpty(ctx context.Context, id env.NodeID) error {
 			return err
 		}
 	}
+}
+
+// waitingOn names the first move away from the node that waits for a copy. It returns an empty text if there is none.
+func waitingOn(s *metadata.State, id env.NodeID, live []adapter.PartitionStatus) string {
+	for i := range live {
+		p := &live[i]
+		placed := s.Partition(env.GroupID(p.Group))
+		if p.MoveWaits != "" && placed != nil && slices.Contains(placed.Holders(), id) {
+			return fmt.Sprintf("; %s/%d waits: %s", p.Topic, p.Partition, p.MoveWaits)
+		}
+	}
+	return ""
 }
 
 // stuckOn names a partition that cannot leave the node, and gives the reason. It names only one

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -33,6 +34,12 @@ func TestStuckPartitionsOfOtherNodes(t *testing.T) {
 	}
 	for id, want := range map[env.NodeID]string{1: "; one/0 cannot leave: ", 2: "; two/0 cannot leave: ", 4: ""} {
 		if got := stuckOn(s, id); !strings.HasPrefix(got, want) || want == "" && got != "" {
+			t.Errorf("node %d: %q, want %q", id, got, want)
+		}
+	}
+	live := []adapter.PartitionStatus{{Topic: "two", Group: uint64(s.Topic("two").Group(0)), MoveWaits: "why"}}
+	for id, want := range map[env.NodeID]string{1: "", 2: "; two/0 waits: why"} {
+		if got := waitingOn(s, id, live); got != want {
 			t.Errorf("node %d: %q, want %q", id, got, want)
 		}
 	}

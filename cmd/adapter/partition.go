@@ -94,6 +94,9 @@ func movement(p *adapter.PlacementInfo) string {
 			parts = append(parts, fmt.Sprintf("node %d has %d%%", id, done))
 		}
 	}
+	if p.Waits != "" {
+		parts = append(parts, p.Waits)
+	}
 	return strings.Join(parts, ", ")
 }
 
@@ -109,10 +112,11 @@ func partitionReassignCommand() *cobra.Command {
 	cmd := administer("reassign TOPIC [PARTITION] --to NODES", "Move replicas to other nodes", `Move the replicas of one partition, or of all partitions of a topic, to other
 nodes.
 
-The old replicas are only removed after the new ones have caught up. Clients can
-produce and consume all the time. The command reports progress and waits until
-the move is complete; an interrupt ends the command but not the move. With
---cancel, the replicas move back to where they were.`, cobra.RangeArgs(1, 2),
+The old replicas are only removed after the new ones have caught up, and those
+that stay have verified and repaired their copies. Clients can produce and
+consume all the time. The command reports progress and waits until the move is
+complete; an interrupt ends the command but not the move. With --cancel, the
+replicas move back to where they were.`, cobra.RangeArgs(1, 2),
 		func(ctx context.Context, a *administration, args []string) error {
 			if r.to == "" && !r.cancel || r.to != "" && r.cancel {
 				return usage{fmt.Errorf("partition reassign: use either --to with the target nodes, as in --to 2,3,4, or --cancel")}

@@ -29,13 +29,14 @@ func TestTheLaterTakeOverHasTheHigherTerm(t *testing.T) {
 		first, err := termAfter(c.known, c.wallNs)
 		second, again := termAfter(c.known-10, c.wallNs+int64(5*time.Second+TakeOverPause))
 		if err != nil || again != nil || first <= c.known || second <= first+10 || second > math.MaxInt32-1<<27 {
-			t.Errorf("%s: term %d is followed by %d (%v), and then by %d (%v)", name, c.known, first, err, second, again)
+			t.Errorf("%s: term %d, then %d (%v), then %d (%v)", name, c.known, first, err, second, again)
 		}
 	}
 }
 
 func TestTermsNeverLeave31Bits(t *testing.T) {
-	for term, count := uint64(lastClockTerm), 0; ; count++ {
+	term := uint64(lastClockTerm)
+	for count := 0; ; count++ {
 		next, err := termAfter(term, termOrigin+(termLap-1)*int64(termEvery))
 		if errors.Is(err, errTermsUsedUp) && count >= 500 {
 			return

@@ -829,8 +829,10 @@ type Partition struct {
 	SnapshotTotalBytes int64 `protobuf:"varint,20,opt,name=snapshot_total_bytes,json=snapshotTotalBytes,proto3" json:"snapshot_total_bytes,omitempty"`
 	// If that snapshot waits for room on the disk: how much more it needs; 1: not known.
 	SnapshotLacksBytes int64 `protobuf:"varint,21,opt,name=snapshot_lacks_bytes,json=snapshotLacksBytes,proto3" json:"snapshot_lacks_bytes,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// From the leader: why a move cannot remove the old replicas yet.
+	MoveWaits     string `protobuf:"bytes,22,opt,name=move_waits,json=moveWaits,proto3" json:"move_waits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Partition) Reset() {
@@ -1008,6 +1010,13 @@ func (x *Partition) GetSnapshotLacksBytes() int64 {
 		return x.SnapshotLacksBytes
 	}
 	return 0
+}
+
+func (x *Partition) GetMoveWaits() string {
+	if x != nil {
+		return x.MoveWaits
+	}
+	return ""
 }
 
 type DamagedRange struct {
@@ -2756,7 +2765,7 @@ const file_proto_client_proto_rawDesc = "" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
-	"\x04rack\x18\x03 \x01(\tR\x04rack\"\x8f\x05\n" +
+	"\x04rack\x18\x03 \x01(\tR\x04rack\"\xae\x05\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
@@ -2779,7 +2788,9 @@ const file_proto_client_proto_rawDesc = "" +
 	"\x05stack\x18\x12 \x01(\tR\x05stack\x12.\n" +
 	"\x13snapshot_here_bytes\x18\x13 \x01(\x03R\x11snapshotHereBytes\x120\n" +
 	"\x14snapshot_total_bytes\x18\x14 \x01(\x03R\x12snapshotTotalBytes\x120\n" +
-	"\x14snapshot_lacks_bytes\x18\x15 \x01(\x03R\x12snapshotLacksBytes\"T\n" +
+	"\x14snapshot_lacks_bytes\x18\x15 \x01(\x03R\x12snapshotLacksBytes\x12\x1d\n" +
+	"\n" +
+	"move_waits\x18\x16 \x01(\tR\tmoveWaits\"T\n" +
 	"\fDamagedRange\x12\x12\n" +
 	"\x04base\x18\x01 \x01(\x03R\x04base\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x03R\x03end\x12\x1e\n" +
