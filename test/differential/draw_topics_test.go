@@ -101,6 +101,9 @@ func (o *operator) create() kmsg.Request {
 			func() { t.NumPartitions = pick[int32](o.draw, 0, -2) },
 			func() { t.ReplicationFactor = pick(o.draw, 0, -2, int16(o.nodes)+1) })
 	}
+	if twin := strings.NewReplacer(".", "_", "_", ".").Replace(t.Topic); twin != t.Topic && o.topics[twin] != nil {
+		return r // the collision is its fault
+	}
 	o.spoil(faults...)
 	if o.valid && o.topics[t.Topic] == nil {
 		o.topics[t.Topic] = slices.Repeat([]int{factor}, partitions)
