@@ -50,7 +50,8 @@ func (n *Node) findCoordinator(number int32, timeout time.Duration, done func(en
 // for nodes that drain or stay away, because no group would work meanwhile. It gets the missing replicas when there are
 // enough nodes (see planGrowth).
 func (m *managed) groupFactor() int32 {
-	nodes, now := m.current().Capacity(m.firstNodes()), m.n.env.Clock.Monotonic()
+	now := m.n.env.Clock.Monotonic()
+	nodes := m.current().Capacity(m.firstNodes())
 	nodes.Draining = nil
 	nodes.Starting = slices.DeleteFunc(nodes.Starting, func(id env.NodeID) bool { return m.n.staysAway(id, now) })
 	return int32(nodes.Factor())

@@ -92,7 +92,8 @@ func TestAmbiguousRequestsChangeNothing(t *testing.T) {
 	}
 	more.Assignment = []kmsg.CreatePartitionsRequestTopicAssignment{}
 	create := creation("new")
-	create.Topics[0].NumPartitions, create.Topics[0].ReplicationFactor = -1, -1
+	create.Topics[0].NumPartitions = -1
+	create.Topics[0].ReplicationFactor = -1
 	create.Topics[0].ReplicaAssignment = make([]kmsg.CreateTopicsRequestTopicReplicaAssignment, 1)
 	twice := removal("a", "retention.ms")
 	twice.Resources = append(twice.Resources, twice.Resources[0])

@@ -26,7 +26,10 @@ func (s *Server) alterConfigs(r *Request, done func(kmsg.Response)) {
 		for _, c := range in.Configs {
 			list[i].changes = append(list[i].changes, change{c.Name, kmsg.IncrementalAlterConfigOpSet, c.Value})
 		}
-		list[i].answer = func(code int16, why string) { resource.ErrorCode, resource.ErrorMessage = code, text(why) }
+		list[i].answer = func(code int16, why string) {
+			resource.ErrorCode = code
+			resource.ErrorMessage = text(why)
+		}
 	}
 	s.alterEach(list, true, request.ValidateOnly, func() { done(out) })
 }
@@ -44,7 +47,10 @@ func (s *Server) incrementalAlterConfigs(r *Request, done func(kmsg.Response)) {
 		for _, c := range in.Configs {
 			list[i].changes = append(list[i].changes, change{c.Name, c.Op, c.Value})
 		}
-		list[i].answer = func(code int16, why string) { resource.ErrorCode, resource.ErrorMessage = code, text(why) }
+		list[i].answer = func(code int16, why string) {
+			resource.ErrorCode = code
+			resource.ErrorMessage = text(why)
+		}
 	}
 	s.alterEach(list, false, request.ValidateOnly, func() { done(out) })
 }

@@ -18,7 +18,8 @@ func settingsOf(t *testing.T, n *metadataNode, topic string) []kmsg.DescribeConf
 // TestACopyOfATopicHasAllItsSettings does what MirrorMaker does to a topic that no Kafka client has created.
 func TestACopyOfATopicHasAllItsSettings(t *testing.T) {
 	n := newMetadataNode(t)
-	original, create := settingsOf(t, n, "a"), creation("copy")
+	original := settingsOf(t, n, "a")
+	create := creation("copy")
 	for _, c := range original {
 		if c.Source != kmsg.ConfigSourceDefaultConfig {
 			own := kmsg.CreateTopicsRequestTopicConfig{Name: c.Name, Value: c.Value}

@@ -139,7 +139,8 @@ func moving(state *metadata.State, wanted selection) (out []kmsg.ListPartitionRe
 		}
 		one := kmsg.NewListPartitionReassignmentsResponseTopicPartition()
 		one.Partition = p.Number
-		one.AddingReplicas, one.RemovingReplicas = numbers(without(p.Wish, p.Before)), numbers(p.Leaving())
+		one.AddingReplicas = numbers(without(p.Wish, p.Before))
+		one.RemovingReplicas = numbers(p.Leaving())
 		one.Replicas = numbers(p.Replicas()) // clients get the targets by subtracting RemovingReplicas
 		out[i].Partitions = append(out[i].Partitions, one)
 	}
