@@ -103,8 +103,9 @@ func TestOutagesOfSingleNodesDelayNothing(t *testing.T) {
 // TestAClockThatIsBehindStopsNoRetention lets a node learn the wrong clock before the right one.
 func TestAClockThatIsBehindStopsNoRetention(t *testing.T) {
 	w := withOneRecord(t, 3, 250*time.Millisecond)
-	one, two, three := w.nodes[0], w.nodes[1], w.nodes[2]
-	three.wallAhead = -day
+	one := w.nodes[0]
+	two := w.nodes[1]
+	w.nodes[2].wallAhead = -day
 	for _, pair := range [][2]*host{{one, two}, {two, one}} {
 		pair[1].crash()
 		pair[0].restart()

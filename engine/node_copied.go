@@ -24,8 +24,8 @@ type origin struct {
 	oldDisks []uint64
 }
 
-const waitsAsCopy = "the data directory is a copy, so the node waits until other nodes confirm that it is no old one; " +
-	"start the other nodes"
+const waitsAsCopy = "the data directory is a copy, so the node waits until other nodes confirm " +
+	"that it is no old one; start the other nodes"
 
 // Confirmed reports whether other nodes have confirmed that this process does not run on an old copy of its directory.
 // They are enough to meet every majority, and one of them has a disk that the directory knew before this start, if it

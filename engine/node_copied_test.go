@@ -99,7 +99,8 @@ func TestOnlyNodesThatKnewTheDirectoryConfirmIt(t *testing.T) {
 	w := newWorld(t, 2, nil)
 	w.formatAndStart()
 	w.produce("t", 0, "one")
-	one, two := w.nodes[0], w.nodes[1]
+	one := w.nodes[0]
+	two := w.nodes[1]
 	want := func(confirmed bool, when string) {
 		t.Helper()
 		w.sleep(3 * time.Second)
@@ -172,7 +173,9 @@ func TestHearsayReachesASnapshotThatWasAccepted(t *testing.T) {
 // it writes nothing. The snapshot is then started more often than the original.
 func TestASnapshotIsRecognizedByAProcessThatWroteNothing(t *testing.T) {
 	w, _ := snapshotWorld(t, false)
-	one, two, three := w.nodes[0], w.nodes[1], w.nodes[2]
+	one := w.nodes[0]
+	two := w.nodes[1]
+	three := w.nodes[2]
 	two.crash()
 	snapshot := three.disk.Backup()
 	w.produce("t", 0, "three")

@@ -123,14 +123,16 @@ func (n *Node) noteMark(f *wire.Frame) {
 	}
 	known.awaited = 0 // the table of peers refuses older incarnations from now on
 	known.sighting = sighting{disk: f.Disk, mark: mark}
-	known.hearsay = slices.DeleteFunc(known.hearsay, func(s sighting) bool { return s.disk != f.Disk || known.covers(s) })
+	outdated := func(s sighting) bool { return s.disk != f.Disk || known.covers(s) }
+	known.hearsay = slices.DeleteFunc(known.hearsay, outdated)
 	n.storeMarksSoon()
 }
 
 // markReminder returns the message that tells a node how far its journal has been.
 func markReminder(s sighting) *wire.Control {
 	o := wire.IncarnationReminder(s.disk, s.mark.Incarnation)
-	o.Term, o.Index = s.mark.Era, s.mark.Position
+	o.Term = s.mark.Era
+	o.Index = s.mark.Position
 	return o
 }
 

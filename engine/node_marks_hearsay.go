@@ -80,6 +80,7 @@ func (n *Node) progressFor(to env.NodeID) (all []announce.Progress) {
 
 // learnProgress takes the marks that another node has passed on.
 func (n *Node) learnProgress(all []announce.Progress) {
+	now := n.env.Clock.Monotonic()
 	for _, one := range all {
 		node := env.NodeID(one.Node)
 		if node == n.cfg.Node || !slices.ContainsFunc(n.nodes(), func(m NodeInfo) bool { return m.ID == node }) {
@@ -91,7 +92,7 @@ func (n *Node) learnProgress(all []announce.Progress) {
 		}
 		// A process that was accepted without this knowledge checks the mark itself.
 		p, _ := n.peers.Process(node)
-		if p.Disk == s.disk && p.Incarnation != s.mark.Incarnation && n.peers.FramesArrive(node, n.env.Clock.Monotonic()) {
+		if p.Disk == s.disk && p.Incarnation != s.mark.Incarnation && n.peers.FramesArrive(node, now) {
 			n.Send(node, wire.Message{Own: markReminder(s)})
 		}
 	}

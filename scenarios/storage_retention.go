@@ -51,7 +51,8 @@ func retention() Scenario {
 				if more.Chance(1, 2) { // all nodes are down at that moment, or restart soon after it
 					s.Faults = append(s.Faults, cluster.Fault{
 						AtNs: at + drawNs(more, -time.Second, time.Second), ForNs: int64(time.Second),
-						Kind: pick(more, cluster.Crash, cluster.Stop, cluster.PowerLoss), Role: cluster.RoleAll, Mode: "any",
+						Kind: pick(more, cluster.Crash, cluster.Stop, cluster.PowerLoss),
+						Role: cluster.RoleAll, Mode: "any",
 					})
 				}
 			}

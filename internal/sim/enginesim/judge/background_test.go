@@ -15,7 +15,8 @@ func TestMajorityError(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 1000 {
 		n := 1 + r.IntN(6)
-		behind, others := []int64{r.Int64N(100)}, []clocks.Clock(nil)
+		behind := []int64{r.Int64N(100)}
+		var others []clocks.Clock
 		own := clocks.Clock{Wall: time.Duration(-behind[0])}
 		for range r.IntN(n) {
 			behind = append(behind, r.Int64N(100)-50)

@@ -26,8 +26,8 @@ type wallErrors struct {
 	offAtNs           sim.Time // when the clock was last wrong by more than leadersError
 
 	offsetNs int64 // its error at the last look
-	// countsNs is how far ahead the clock may be with the steps that count (package clocks), and countsAtStartNs how far
-	// after a restart, when larger steps count at once.
+	// countsNs is how far ahead the clock may be with the steps that count (package clocks), and countsAtStartNs how
+	// far after a restart, when larger steps count at once.
 	countsNs, countsAtStartNs int64
 	// lagsNs is how far behind the clock may be with the steps that count. That is the sum of its movements back and of
 	// the outages that look like steps.
@@ -108,7 +108,9 @@ func (w *wallErrors) move(offsetNs, slackNs int64) {
 
 // followStarts notes what a new process of a host believes, and what its disk has for the next one.
 func (c *Clocks) followStarts(h *view.Host) {
-	w, p, now := c.of(h), h.Process, c.Now()
+	w := c.of(h)
+	p := h.Process
+	now := c.Now()
 	if h.Blank || h.Unaware || h.Foreign() || h.Damage.Any() {
 		w.storedNs = 0
 	}
@@ -249,7 +251,8 @@ func majorityError(known []int64, clocks int) (ns int64, ok bool) {
 func (c *Clocks) lateNs() int64 {
 	ahead, behind := int64(0), int64(0)
 	for _, h := range c.Hosts {
-		ahead, behind = max(ahead, c.of(h).aheadNs), max(behind, c.of(h).lagsNs)
+		ahead = max(ahead, c.of(h).aheadNs)
+		behind = max(behind, c.of(h).lagsNs)
 	}
 	return ahead + behind
 }

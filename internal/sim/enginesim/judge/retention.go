@@ -61,7 +61,8 @@ func (c *Retention) expires(p *view.Process, g *view.Group, e *env.Event) {
 		return
 	}
 	c.Clocks.LookAtClocks()
-	now, wrongNs := c.Now(), c.Clocks.majority.countsNs
+	now := c.Now()
+	wrongNs := c.Clocks.majority.countsNs
 	if !c.found.Excuses(checker.Retention, continuedAlone, c.model(g).ended) && c.model(g).Partition != nil {
 		c.oldEnough(p, g, e.Offset, set.RetentionMs, wrongNs)
 	}
