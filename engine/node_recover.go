@@ -223,11 +223,10 @@ func (p *partition) openLater() {
 	})
 }
 
-// damaged fences the replica of a group whose entries in the journal cannot be read. The replica
-// may have lost votes or acknowledged entries.
+// damaged is called if the journal cannot read entries of a group.
 func (n *Node) damaged(g env.GroupID, err error) {
 	if p := n.byGroup[g]; p != nil && p.replica != nil {
-		p.replica.Fence(err)
+		p.journalDamaged(err)
 	}
 }
 

@@ -105,6 +105,9 @@ func (v *View) newCheckpoint(c checkpoint) {
 // Damage returns the error that made entries of this group unreadable, or nil.
 func (v *View) Damage() error { return v.damage }
 
+// ForgetDamage lets the view read entries back again, after the damaged ones have left the journal.
+func (v *View) ForgetDamage() { v.damage = nil }
+
 // FirstIndex implements raft.Storage. It returns the index of the first entry in the
 // journal.
 func (v *View) FirstIndex() (uint64, error) { return v.log.first(), nil }
