@@ -42,6 +42,8 @@ type PartitionRecovery struct {
 	// LogStart and LogEnd are the offsets of the records that are sure to be kept, or -1 if they are not known.
 	LogStart int64 `json:"logStart"`
 	LogEnd   int64 `json:"logEnd"`
+	// Damaged lists the offsets among them that are lost unless another copy has them.
+	Damaged []DamagedStatus `json:"damaged,omitempty"`
 
 	plan engine.Recovery
 }
@@ -56,10 +58,14 @@ func (s *Status) addRecovery(answers map[env.NodeID]rpc.NodeStatus) {
 	plan := engine.PlanRecovery(reports)
 	s.Recovery = RecoveryStatus{TakeOver: uint64(plan.TakeOver), Lost: plan.Lost, Awaits: nodeNumbers(plan.Awaits)}
 	for _, r := range plan.Partitions {
-		s.Recovery.Partitions = append(s.Recovery.Partitions, PartitionRecovery{
+		one := PartitionRecovery{
 			Topic: r.Topic, Partition: r.Partition, Awaits: nodeNumbers(r.Awaits),
 			Node: uint64(r.Copy.Node), LogStart: r.Copy.Start, LogEnd: r.Copy.End, plan: r,
-		})
+		}
+		for _, d := range r.Damaged {
+			one.Damaged = append(one.Damaged, DamagedStatus(d))
+		}
+		s.Recovery.Partitions = append(s.Recovery.Partitions, one)
 	}
 }
 
@@ -166,12 +172,16 @@ func (s *Status) RecoveryOf(topic string, number int32) (*PartitionRecovery, err
 	if err != nil {
 		return nil, err
 	}
+	fenced := slices.IndexFunc(p.Held, func(r ReplicaStatus) bool { return r.State == string(engine.StateFenced) })
 	switch r := s.recoveryOf(p); {
 	case s.Recovery.TakeOver != 0:
 		first := s.Recovery.takeOverProblem()
 		return nil, inputf("%s, so no partition can be recovered by itself: %s", first.What, first.Do)
 	case r == nil && s.up(p.Leader):
 		return nil, inputf("%s/%d has a leader, node %d, and needs no recovery", topic, number, p.Leader)
+	case r == nil && fenced >= 0:
+		return nil, inputf("%s/%d may have a better copy on node %d, which is out of service (%s): "+
+			"restart that node, or replace its disk", topic, number, p.Held[fenced].Node, p.Held[fenced].Why)
 	case r == nil:
 		return nil, inputf(`%s/%d may still elect a leader, or its nodes do not answer; `+
 			`"adapter status" says when it needs a recovery`, topic, number)

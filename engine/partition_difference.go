@@ -154,9 +154,10 @@ func (p *partition) takeOver(t *env.Task, rec journal.Recovered, sole replica.So
 // afterTakeOver opens the replica under its new id, or handles the error of takeOver. If it returns an error, the
 // node must stop.
 func (p *partition) afterTakeOver(t *env.Task, err error) error {
+	_, repairable := errors.AsType[*wal.DamageError](err)
 	switch {
-	case err == nil:
-		return p.reopen(t)
+	case err == nil, repairable && p.node.journal.Group(p.spec.Group).Fenced == nil:
+		return p.reopen(t) // a log that does not open keeps its files, and waits for their repair
 	case errors.Is(err, env.ErrNoSpace):
 		p.why = err
 		p.openLater()

@@ -61,11 +61,15 @@ func (p *partition) endRescue(err error) {
 }
 
 // verifyForRescue is the first step of a recovery from a replica that serves. The other copies will be given up, so
-// it gets from them what is damaged here.
+// it gets from them what is damaged here. If none has it, the operator has to learn of that first.
 func (p *partition) verifyForRescue(t *env.Task) {
 	n := p.node
 	r := p.replica
 	request := p.rescue
+	announced := p.damagedRanges()
+	isNew := func(d DamagedRange) bool {
+		return !slices.ContainsFunc(announced, func(a DamagedRange) bool { return a.Base == d.Base })
+	}
 	verified := p.verifyFiles(t)
 	for p.replica == r && p.serves() && !p.ended && p.keeper != nil &&
 		slices.ContainsFunc(p.keeper.Bad(), p.mayBeRepaired) {
@@ -75,6 +79,8 @@ func (p *partition) verifyForRescue(t *env.Task) {
 	case p.rescue != request: // the replica was replaced meanwhile, and the request has its answer
 	case !verified || p.replica != r || !p.isAsPlanned(&request.plan.Copy):
 		p.endRescue(ErrPlanOutdated)
+	case slices.ContainsFunc(p.damagedRanges(), isNew):
+		p.endRescue(fmt.Errorf("%w: some of its records are damaged, and no other copy has them", ErrPlanOutdated))
 	default:
 		p.task("recover", func(t *env.Task) {
 			err := p.rescueServing(t)
@@ -125,4 +131,13 @@ func (p *partition) rescueClosed(t *env.Task) error {
 }
 
 // rescuesKept reports whether an operator waits for a recovery from the checkpoint of a replica that has lost its vote.
-func (p *partition) rescuesKept() bool { return p.rescue != nil && p.rescue.plan.Copy.Replica == 0 }
+// It refuses the request if that checkpoint is older than planned, because a newer one could not be opened.
+func (p *partition) rescuesKept() bool {
+	if p.rescue == nil || p.rescue.plan.Copy.Replica != 0 {
+		return false
+	}
+	if p.replacement.kept.Index < p.rescue.plan.Copy.Last {
+		p.endRescue(ErrPlanOutdated)
+	}
+	return p.rescue != nil
+}

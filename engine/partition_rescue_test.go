@@ -115,6 +115,22 @@ func TestARecoveryRepairsItsCopyFromThoseThatItGivesUp(t *testing.T) {
 	w.hasRecords("a", "b")
 }
 
+func TestARecoveryAnnouncesDamageThatItFinds(t *testing.T) {
+	w, g := placedOn(t, 7, smallFiles, 5, 6, 7)
+	w.writeSegments(g)
+	w.nodes[4].getsNewDisk()
+	w.nodes[5].getsNewDisk()
+	r := w.onlyRecovery()
+	last := w.nodes[6]
+	last.disk.Rot(last.file(t, fmt.Sprintf("groups/%d/", g), ".log"), 30, 5)
+	if err := w.recoverPartition(r); !errors.Is(err, engine.ErrPlanOutdated) || last.traced(env.EventTakesOver) > 0 {
+		t.Fatalf("a recovery that has announced no damage: %v", err)
+	}
+	if r = w.onlyRecovery(); len(r.Damaged) != 1 || r.Copy.End != 2 {
+		t.Fatalf("the plan is %+v", r)
+	}
+}
+
 // TestAPartitionWithoutACopyBeginsEmpty does so twice, and then moves the partition. The metadata accepts the end of
 // a move only from a later entry than the last time.
 func TestAPartitionWithoutACopyBeginsEmpty(t *testing.T) {

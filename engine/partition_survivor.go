@@ -10,7 +10,8 @@ import (
 // survival is the state of a replica that goes on without the other one of two voters. The file survivor.go in package
 // replica says why that is safe.
 type survival struct {
-	running bool
+	running    bool
+	verifiedIn uint64 // the term in which all files were read last
 	// refusedIn is the term in which the log had a change of members that was not applied. Only a leader can apply it.
 	refusedIn uint64
 }
@@ -37,7 +38,7 @@ func (p *partition) outliveRemoved() {
 func (p *partition) outlive(report *replica.Lost) {
 	n := p.node
 	r := p.replica
-	if p.survival.running || p.survival.refusedIn == r.Term() || !p.serves() || p.damaged() || !n.acceptedByPeers() {
+	if p.survival.running || p.survival.refusedIn == r.Term() || !p.serves() || p.damaged() || !n.Confirmed() {
 		return
 	}
 	if n.managed != nil {
@@ -50,7 +51,10 @@ func (p *partition) outlive(report *replica.Lost) {
 	other, _ := r.Survives()
 	// This is not p.task, because the removal of a replica must not wait for a long read.
 	n.tasks.Go("survive", func(t *env.Task) {
-		allowed := p.verifyFiles(t) && n.isStillMember(t)
+		if p.survival.verifiedIn != r.Term() && p.verifyFiles(t) {
+			p.survival.verifiedIn = r.Term()
+		}
+		allowed := p.survival.verifiedIn == r.Term() && n.isStillMember(t)
 		if now, ok := r.Survives(); !allowed || !ok || now != other || p.damaged() || p.ended || !n.Ready() {
 			p.survival.running = false
 			return
@@ -78,20 +82,33 @@ func (p *partition) goOnAlone(t *env.Task, successor *replica.Lost) error {
 	return p.reopen(t)
 }
 
-// verifyFiles reads all files of a replica that serves, and reports whether it got to their end. Keeper.Bad then
-// lists the damaged ones.
+// verifyFiles reads everything from which a replica without a leader would be opened again, and reports whether it got
+// to the end. Keeper.Bad then lists the damaged files. Clients wait for this, so the reads are not paced.
 func (p *partition) verifyFiles(t *env.Task) bool {
 	n := p.node
-	n.verifying.logs.Acquire(t)
-	defer n.verifying.logs.Release()
-	if !p.serves() || p.ended || p.keeper == nil {
-		return p.serves() && !p.ended
+	r := p.replica
+	same := func() bool { return p.replica == r && p.serves() && !p.ended && n.Ready() }
+	n.verifying.leaderless.Acquire(t)
+	defer n.verifying.leaderless.Release()
+	for same() && r.Busy() {
+		t.Sleep(n.env.Clock, n.cfg.Tick)
 	}
-	err := p.readFiles(t, n.paceVerification)
+	if !same() {
+		return false
+	}
+	var err error
+	if t.AwaitError(r.Checkpoint) != nil { // on a full disk, the newest entries will come from the journal
+		if err = n.verifyJournal(t); n.journal.HasDamage() {
+			return false
+		}
+	}
+	if err == nil && same() && p.keeper != nil {
+		err = p.readFiles(t, func(*env.Task, int64) {})
+	}
 	if err != nil && !interruptsVerification(err) {
 		n.fail(err)
 	}
-	return err == nil
+	return err == nil && same()
 }
 
 // isStillMember reports whether the controller confirms that this node has not been removed itself. In a static
@@ -112,19 +129,3 @@ func (n *Node) isStillMember(t *env.Task) bool {
 
 // damaged reports whether files of the replica are known to be damaged.
 func (p *partition) damaged() bool { return p.keeper != nil && len(p.keeper.Bad()) > 0 }
-
-// acceptedByPeers reports whether a majority of the other nodes has found no sign that this node runs on an old copy.
-func (n *Node) acceptedByPeers() bool {
-	others := 0
-	accepting := 0
-	for _, one := range n.nodes() {
-		if one.ID == n.cfg.Node {
-			continue
-		}
-		others++
-		if n.marks.of(one.ID).accepts {
-			accepting++
-		}
-	}
-	return others == 0 || 2*accepting > others
-}

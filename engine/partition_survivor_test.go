@@ -166,6 +166,20 @@ func TestADamagedSurvivorDoesNotGoOn(t *testing.T) {
 	}
 }
 
+// TestTheSurvivorNeedsNoOldEntryOfItsJournal damages entries that are applied, but in no checkpoint yet.
+func TestTheSurvivorNeedsNoOldEntryOfItsJournal(t *testing.T) {
+	w, g := placedOn(t, 3, func(c *engine.Config) { c.ScrubBytes = 0 }, 1, 2)
+	survivor := w.nodes[1]
+	w.produce("t", 0, "precious")
+	w.produce("t", 0, "d")
+	w.sleep(5 * time.Second)
+	survivor.rotInJournal("precious")
+	w.nodes[0].getsNewDisk()
+	w.until(func() bool { return survivor.traced(env.EventSurvives) > 0 }, "survivor")
+	w.inSyncOn(g, 2)
+	w.hasRecords("a", "b", "precious", "d")
+}
+
 func TestAnOldCopyOfTheSurvivorDoesNotGoOn(t *testing.T) {
 	w, _ := placedOn(t, 3, nil, 1, 2)
 	survivor := w.nodes[1]
@@ -180,6 +194,22 @@ func TestAnOldCopyOfTheSurvivorDoesNotGoOn(t *testing.T) {
 	w.nodes[0].getsNewDisk()
 	w.sleep(20 * time.Second)
 	witness.start()
+	w.sleep(20 * time.Second)
+	if survivor.traced(env.EventSurvives) > 0 {
+		t.Error("a copy that lacks an acknowledged record goes on")
+	}
+}
+
+func TestAnOldCopyIsNotConfirmedByTheNewDisk(t *testing.T) {
+	w, _ := placedOn(t, 2, nil, 1, 2)
+	survivor := w.nodes[0]
+	backup := survivor.disk.Backup()
+	w.produce("t", 0, "c")
+	w.nodes[1].crash()
+	survivor.crash()
+	survivor.disk.Restore(backup)
+	w.nodes[1].getsNewDisk()
+	survivor.start()
 	w.sleep(20 * time.Second)
 	if survivor.traced(env.EventSurvives) > 0 {
 		t.Error("a copy that lacks an acknowledged record goes on")

@@ -29,6 +29,8 @@ type verification struct {
 type verifying struct {
 	logs    env.Lock // one log is read at a time
 	journal env.Lock
+	// leaderless is for replicas without a leader (verifyFiles), which must not wait for the paced reads of a move.
+	leaderless env.Lock
 	// begun and ended count the passes through the journal, so that one pass serves all that waited for it.
 	begun, ended uint64
 }

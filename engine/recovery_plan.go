@@ -29,6 +29,8 @@ type Recovery struct {
 	// Copy is the newest copy. Acknowledged records from Copy.End on may be lost with a recovery. Copy.Node is 0 if
 	// all nodes of the partition were removed, so that it has to be reassigned first.
 	Copy Copy
+	// Damaged lists the offsets that are known to be damaged in that copy.
+	Damaged []DamagedRange
 	// Term and Index are the highest ones that the group is known to have had.
 	Term, Index uint64
 }
@@ -50,6 +52,7 @@ func PlanRecovery(reports []Report) (plan RecoveryPlan) {
 			r.Topic = p.Topic
 			r.Partition = p.Partition
 			r.Term = max(r.Term, s.epochs[p.Group])
+			r.Damaged = s.damaged[placedGroup{p.Group, r.Copy.Node}]
 			plan.Partitions = append(plan.Partitions, r)
 		}
 	}
@@ -63,12 +66,18 @@ type survey struct {
 	epochs     map[env.GroupID]uint64
 	busy       map[env.GroupID]bool
 	copies     map[env.GroupID][]Copy
+	damaged    map[placedGroup][]DamagedRange
+}
+
+type placedGroup struct {
+	group env.GroupID
+	node  env.NodeID
 }
 
 func newSurvey(reports []Report) *survey {
 	s := &survey{
-		reports: reports,
-		epochs:  map[env.GroupID]uint64{}, busy: map[env.GroupID]bool{}, copies: map[env.GroupID][]Copy{},
+		reports: reports, damaged: map[placedGroup][]DamagedRange{},
+		epochs: map[env.GroupID]uint64{}, busy: map[env.GroupID]bool{}, copies: map[env.GroupID][]Copy{},
 	}
 	for i := range reports {
 		r := &reports[i]
@@ -77,6 +86,9 @@ func newSurvey(reports []Report) *survey {
 		}
 		for k := range r.Metadata.Partitions {
 			p := &r.Metadata.Partitions[k]
+			if len(p.Damaged) > 0 {
+				s.damaged[placedGroup{p.Group, r.Node}] = p.Damaged
+			}
 			epoch, known := s.epochs[p.Group]
 			if !known {
 				s.partitions = append(s.partitions, p)

@@ -58,10 +58,14 @@ func lossOf(r *adapter.PartitionRecovery) string {
 	switch {
 	case r.LogEnd < 0:
 		return begin + ", with what that node has.\nLater changes, which only the lost copies had, are lost."
-	case r.LogEnd == 0:
+	case r.LogEnd == r.LogStart:
 		return begin + ", which is not sure to have any record.\n" +
 			"All records may be lost, and new ones reuse their offsets."
 	}
-	return fmt.Sprintf("%s, whose copy begins at offset %d and has all records below offset %d.\n"+
-		"Records from offset %[3]d on may be lost, and new ones reuse their offsets.", begin, r.LogStart, r.LogEnd)
+	text := fmt.Sprintf("%s, whose copy has the offsets %d to %d.\n", begin, r.LogStart, r.LogEnd-1)
+	for _, d := range r.Damaged {
+		text += fmt.Sprintf("Among the offsets %d to %d, records are damaged. Unless another copy has them, "+
+			"they are lost, and no new replica can be made until they are deleted.\n", d.Base, d.End-1)
+	}
+	return text + fmt.Sprintf("Records from offset %d on may be lost, and new ones reuse their offsets.", r.LogEnd)
 }
