@@ -18,7 +18,7 @@
 // when its bytes are durable. So if a file with such a name cannot be read, it is damaged, not
 // unfinished.
 //
-//	commit   1. Write both files under temporary names and sync them.
+//	commit   1. Write both files under temporary names, and sync them and the directory.
 //	         2. Rename both files, the copy first. As soon as one of them is renamed, a
 //	            process that starts finds the new checkpoint.
 //	         3. Sync the directory. Until the sync has ended, a power loss may undo the
@@ -31,6 +31,7 @@
 //	            names are visible, but may never become durable, however often the
 //	            directory is synced. So in both cases the caller commits the same
 //	            checkpoint again, under the next id, before it relies on this checkpoint.
+//	            On a full disk it calls Keep instead, which only renames files.
 //	format   The first commit in a directory. If a later commit is interrupted, the
 //	         files of the older checkpoint remain, so IsDurable returns false. But a
 //	         format has no older checkpoint. So after an interrupted format, IsDurable
@@ -41,7 +42,7 @@
 //	         the directory. The other file is good meanwhile.
 //
 // A file under a temporary name was left by a process that ended while it wrote the file. The
-// caller removes it when it opens the directory.
+// caller removes it when it opens the directory, but see Unpublished.
 //
 // # Files
 //
@@ -57,5 +58,6 @@
 //
 // A power loss may remove the names of both files of the newest checkpoint, although they were
 // synced. If an older checkpoint is still on the disk then, Open uses that one. This takes two
-// independent faults of the directory, one for each name.
+// independent faults of the directory, one for each name. Keep can have the same result, if a sync
+// fails and the power fails twice, in three starts in a row and each time between two of its renames.
 package checkpoints

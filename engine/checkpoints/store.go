@@ -194,7 +194,13 @@ func (s *Store[R]) Commit(t *env.Task, r R) (full, failed error) {
 
 // Publish is the second half of Commit. Both files of the checkpoint must be written and synced, under their
 // temporary names. After an error, the state machine must stop.
+//
+// Publish first makes all names in the directory durable. So no power loss leaves the checkpoint without the files that
+// it refers to, or one of its two files without the other, for which a full disk would have no room.
 func (s *Store[R]) Publish(t *env.Task, id uint64) error {
+	if err := s.Sync(t); err != nil {
+		return err
+	}
 	files := s.Format.Files(id)
 	for _, name := range []string{files[1], files[0]} {
 		if err := s.Rename(t, name+Temporary, name); err != nil {

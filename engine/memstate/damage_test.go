@@ -74,9 +74,10 @@ func TestNoOlderCheckpointInstead(t *testing.T) {
 	l.checkpoint("older")
 	l.apply(h, 30)
 	// The process ends when the newer checkpoint is durable and the older one still has files.
-	dead := false
+	renamed, dead := false, false
 	l.disk.Observe(func(s diskmodel.Step) {
-		if s.Kind == diskmodel.StepSyncDir && !dead {
+		renamed = renamed || s.Kind == diskmodel.StepRename
+		if s.Kind == diskmodel.StepSyncDir && renamed && !dead {
 			dead = true
 			l.end(-1)
 		}

@@ -51,12 +51,14 @@ func (m *Machine[S]) recover(t *env.Task) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Path(recordFormat.Files(r.id)[0]), err)
 	}
-	if err := s.RemoveTemporary(t, names); err != nil {
+	isUnpublished := func(name string) bool { return slices.Contains(checkpoints.Unpublished(names, lost), name) }
+	others := slices.DeleteFunc(slices.Clone(names), isUnpublished)
+	if err := s.RemoveTemporary(t, others); err != nil {
 		return err
 	}
 	s.durable = r
 	if !checkpoints.IsDurable(ids, lost) {
-		if err := s.recommit(t, names, s.Damaged(r, names, ids, lost)); err != nil {
+		if err := s.recommit(t, names, lost, s.Damaged(r, names, ids, lost)); err != nil {
 			return err
 		}
 	}
@@ -66,11 +68,20 @@ func (m *Machine[S]) recover(t *env.Task) error {
 }
 
 // recommit writes the newest checkpoint again, under the next id, because the names of its files
-// may not be durable (see package checkpoints). The parameter `names` lists the directory, and `damaged` the
-// damaged files of the checkpoint.
-func (s *store) recommit(t *env.Task, names, damaged []string) error {
+// may not be durable (see package checkpoints). On a full disk, it names these files again instead.
+// `names` lists the directory, `lost` the files of the checkpoint that are not good, and `damaged`
+// those of them that a fault has destroyed.
+func (s *store) recommit(t *env.Task, names, lost, damaged []string) error {
 	full, failed := s.commit(t, s.durable.again(s.NextID()))
+	if full != nil && failed == nil {
+		if full, failed = s.Keep(t, s.durable.id, names, lost); full == nil && failed == nil {
+			failed = s.RemoveOthers(t, names, s.durable.id)
+		}
+	}
 	if err := errors.Join(full, failed); err != nil {
+		return err
+	}
+	if err := s.RemoveTemporary(t, checkpoints.Unpublished(names, lost)); err != nil {
 		return err
 	}
 	for _, name := range damaged {

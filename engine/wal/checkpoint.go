@@ -91,16 +91,11 @@ func (l *Log) persist(t *env.Task, c checkpoint, segments []*segment, trimmed in
 	if err := l.saveIndexes(t, c); err != nil {
 		return nil, err
 	}
-	if made := l.filesMade; made != l.filesNamed {
-		if err := l.store.Sync(t); err != nil {
-			return nil, err
-		}
-		l.filesNamed = max(l.filesNamed, made)
-	}
-	old := l.durable.id
+	old, made := l.durable.id, l.filesMade
 	if full, failed := l.commit(t, c); full != nil || failed != nil {
 		return full, failed
 	}
+	l.filesNamed = max(l.filesNamed, made)
 	if len(c.unfinished) > 0 {
 		trimmed = 0 // remove no segments, because unfinished compactions still need them
 	}
@@ -137,8 +132,8 @@ func (l *Log) unwritten(s *segment) error {
 	return nil
 }
 
-// commit writes the checkpoint c to the disk as the newest one. The segments that c names must be
-// durable. The error of a full disk is in the result `full`, any other error in `failed`.
+// commit writes the checkpoint c to the disk as the newest one. The bytes of the segments that c names
+// must be durable. The error of a full disk is in the result `full`, any other error in `failed`.
 func (l *Log) commit(t *env.Task, c checkpoint) (full, failed error) {
 	s := newStored(c)
 	full, failed = l.store.Commit(t, s)

@@ -72,7 +72,7 @@ func (l *Log) recover(t *env.Task) error {
 		}
 		return l.removeStrays(t, names, l.spared)
 	}
-	older := l.otherSegments(t, ids, names)
+	older := append(l.otherSegments(t, ids, names), checkpoints.Unpublished(names, lost)...)
 	damaged := l.store.Damaged(newest, names, ids, lost)
 	var shed []string
 	if len(ids) == 1 {
@@ -89,7 +89,7 @@ func (l *Log) recover(t *env.Task) error {
 	if err := l.removeStrays(t, names, older); err != nil {
 		return err
 	}
-	err = l.recommit(t, names, len(ids), damaged)
+	err = l.recommit(t, names, len(ids), lost, damaged)
 	if errors.Is(err, env.ErrNoSpace) && len(shed) > 0 {
 		// The older segments may occupy the space that the checkpoint needs.
 		gaveUp, failed := l.freeShed(t, shed)
@@ -97,7 +97,7 @@ func (l *Log) recover(t *env.Task) error {
 			return failed
 		}
 		if gaveUp == nil {
-			err = l.recommit(t, names, len(ids), damaged)
+			err = l.recommit(t, names, len(ids), lost, damaged)
 		}
 	}
 	if err != nil {
@@ -141,17 +141,21 @@ func (l *Log) noCheckpoint(names []string) error {
 
 // recommit writes the newest checkpoint again, under the next id, because the names of its files
 // may not be durable (see package checkpoints). The parameter `existing` is the number of
-// checkpoints that have files, and `damaged` lists the damaged files of the newest checkpoint.
+// checkpoints that have files. `lost` lists the files of the newest one that are not good, and
+// `damaged` those of them that a fault has destroyed.
 //
-// On a full disk, recommit overwrites the two files of the newest checkpoint in place instead. It
-// cannot do this if one of the two is missing, or if another checkpoint has files, too: overwriting
-// a file does not make its name durable, so a power loss could bring the other checkpoint back. In
-// these cases the error is env.ErrNoSpace.
-func (l *Log) recommit(t *env.Task, names []string, existing int, damaged []string) error {
+// On a full disk, the checkpoint keeps its id. If it is the only one and has both files, their names
+// are durable, and recommit overwrites them in place. Otherwise it names them again. If a file is
+// lost for good, or is damaged while another checkpoint has files, the error is env.ErrNoSpace.
+func (l *Log) recommit(t *env.Task, names []string, existing int, lost, damaged []string) error {
 	c := l.durable.checkpoint
 	c.id = l.store.NextID()
 	full, failed := l.commit(t, c)
-	if full != nil && failed == nil && existing == 1 {
+	switch {
+	case full == nil || failed != nil:
+	case existing > 1 || len(checkpoints.Unpublished(names, lost)) > 0:
+		full, failed = l.store.Keep(t, l.durable.id, names, lost)
+	default:
 		var gaveUp error
 		if gaveUp, failed = l.overwriteRecords(t, l.durable.record); gaveUp == nil {
 			full = nil

@@ -38,6 +38,14 @@ func checkpointOf(name string) string {
 	return id
 }
 
+// otherFileOf returns the name of the second file of the same checkpoint.
+func otherFileOf(name string) string {
+	if first, isCopy := strings.CutSuffix(name, ".b"); isCopy {
+		return first
+	}
+	return name + ".b"
+}
+
 // judgeCheckpointFiles judges the operations that can add a checkpoint, or take something away from one.
 func (c *Files) judgeCheckpointFiles(p *view.Process, s *diskmodel.Step) {
 	if s.Kind != diskmodel.StepRename && s.Kind != diskmodel.StepRemove && s.Kind != diskmodel.StepTruncate && s.Kind != diskmodel.StepMkdir {
@@ -63,6 +71,11 @@ func (c *Files) judgeCheckpointFiles(p *view.Process, s *diskmodel.Step) {
 	}
 	files, problem := possiblyNewest(p.Host, dir), ""
 	switch {
+	case removed != "" && s.To == s.Name+stored.Temporary && p.Host.Disk().Size(otherFileOf(s.Name)) > 0:
+		// The checkpoint stays, so it may also be the one that is being made durable.
+		if len(files) == 0 || !files[0].Certain {
+			problem = "no checkpoint is durable"
+		}
 	case removed != "":
 		if len(files) == 0 || !files[0].Certain || checkpointOf(files[0].Name) < removed {
 			problem = "no later checkpoint is durable"
