@@ -308,13 +308,14 @@
 // The scenario filled-disk simulates the deletion of records on full disks. Tests of this package
 // check the deletion of topics and the removal of replicas.
 //
+// A start needs no room either. The journal continues in its newest file (package journal), and a
+// checkpoint that was interrupted is completed by renames (package checkpoints). Oracle:
+// start-without-room.
+//
 // Known gaps, which last until something else frees space:
-//   - Each start of a node uses up a spare file of its journal. A node that is restarted again and
-//     again on a full disk runs out of spare files. Its next start then waits for room.
 //   - GroupTopic cannot be created. Package adapter creates it before the disk is full.
-//   - If the power failed during a checkpoint, the checkpoint may have to be made durable again
-//     before its log opens. A full disk may have no room for that. The other logs of the node open
-//     as usual.
+//   - New damage needs room. A start that finds some in the journal takes the last spare file, and
+//     waits if that is gone. A replica whose checkpoint has lost a file may not open.
 //
 // # Bounds
 //

@@ -66,7 +66,7 @@ func (d insistingDisk) attempt(number int, operation func(result func(error)), d
 		n := d.n
 		refused := errors.Is(err, env.ErrNoSpace)
 		if refused && n.service.state == ServiceEnded && number > journal.ShortRefusals {
-			n.fail(err) // the next start can do without the last checkpoints, but not without a spare
+			n.fail(err) // the last checkpoints free no room, and the next start can do without them
 		}
 		if !refused || n.stopped {
 			done(err)

@@ -235,8 +235,6 @@ func fillAgainAndAgain(t *testing.T, disk string) {
 	node.Config.Data = filepath.Join(disk, "data")
 	node.Config.Tuning = adapter.TuningConfig{
 		JournalFileBytes: 4 << 20, JournalMaxBytes: 32 << 20, CheckpointBytes: 4 << 20,
-		// As by default, this is a sixteenth of a file. More accepted records could use up the spare for the restart.
-		ProduceWindowBytes: 256 << 10,
 	}
 	t.Cleanup(nodes.Kill)
 	if err := nodes.Start(t.Context()); err != nil {

@@ -120,7 +120,7 @@ func (j *Journal) Room() int64 {
 // fileEntryBytes returns how many bytes of entries fit into a file in the worst case. The end of a
 // file stays empty if the next batch does not fit.
 func (j *Journal) fileEntryBytes() int64 {
-	return max(j.cfg.FileBytes-int64(j.cfg.MaxBatchBytes), j.cfg.FileBytes/2) - 2*sectorBytes
+	return max(j.cfg.FileBytes-int64(j.cfg.MaxBatchBytes), j.cfg.FileBytes/2) - j.startBytes() - 2*sectorBytes
 }
 
 // Expect announces that entries with a total length of `bytes` will be appended soon. The caller
@@ -129,8 +129,8 @@ func (j *Journal) fileEntryBytes() int64 {
 func (j *Journal) Expect(bytes int64) { j.space.expected += bytes }
 
 // Reserve returns how many bytes the journal can take without more disk space, for entries that are no
-// records but do not free space either. It leaves the last spare, which the next Open needs, and the end of the
-// current file, which is for entries that free space. That part is larger if no spare follows.
+// records but do not free space either. It leaves the last spare and the end of the current file, which are for
+// elections and for entries that free space. That end is larger if no spare follows.
 func (j *Journal) Reserve() int64 {
 	rest := j.capacity() - j.writer.offset - j.queue.bytes - j.space.expected
 	if len(j.spares.ready) == 0 {

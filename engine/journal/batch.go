@@ -55,6 +55,7 @@ type batchHeader struct {
 	body        int
 	bodySum     uint32   // checksum of the body of a batchHead; batches of other kinds have a checksum for each record
 	watermark   position // position up to which the journal was durable when the batch was written
+	process     uint32   // see file.process
 }
 
 func (h *batchHeader) place() place { return place{h.incarnation, h.offset} }
@@ -80,6 +81,7 @@ func (h *batchHeader) put(b []byte) {
 	le.PutUint64(b[64:], h.watermark.seq)
 	le.PutUint64(b[72:], uint64(h.watermark.offset))
 	le.PutUint64(b[80:], h.id.Disk)
+	le.PutUint32(b[88:], h.process)
 	le.PutUint32(b[92:], h.place().sum(b[:92]))
 }
 
@@ -101,6 +103,7 @@ func parseHeader(b []byte) (batchHeader, error) {
 		offset: int64(le.Uint64(b[40:])), length: int64(le.Uint32(b[48:])),
 		records: int(le.Uint32(b[52:])), body: int(le.Uint32(b[56:])), bodySum: le.Uint32(b[60:]),
 		watermark: position{seq: le.Uint64(b[64:]), offset: int64(le.Uint64(b[72:]))},
+		process:   le.Uint32(b[88:]),
 	}
 	if h.place().sum(b[:92]) != le.Uint32(b[92:]) {
 		return h, errChecksum

@@ -47,7 +47,7 @@ type Config struct {
 	Spares int
 	// ReserveSpares is the number of spares that should always be ready. If the disk is full and
 	// fewer are ready, Journal.NoSpace reports true. A value above Spares counts as Spares. With 2, a
-	// full disk has a file for consumer groups, and another one for the next start. Default: 2.
+	// full disk has a file for consumer groups, and another one for elections and deletions. Default: 2.
 	ReserveSpares int
 	// SealAfter is how long the journal must be idle before it writes a seal. A seal is a batch
 	// without entries, which shows that everything before it was durable. Some producers wait for

@@ -383,6 +383,7 @@ func TestHeadOfAnInterruptedRecoveryIsNotRead(t *testing.T) {
 	// A long name of the directory makes the head of a file long. The head contains the reason of
 	// each fence, and the reason contains the name.
 	cfg.Dir = strings.Repeat("d", 400)
+	cfg.Spares = 2 // Open would not use the last one
 	n := newNode(t, 1, cfg, 3)
 	n.open()
 	n.put(1, journal.HardState{Term: 1}, span(1, 6, 1, strings.Repeat("s", 1200)))
@@ -392,8 +393,10 @@ func TestHeadOfAnInterruptedRecoveryIsNotRead(t *testing.T) {
 
 	first := n.batches(w.File)[0][0]
 	n.bad = func(name string, at int64) bool { return name == w.File && at >= first && at < first+4096 }
-	n.fault = func(op, _ string) error {
-		n.crashed = n.crashed || op == "rename"
+	hasHead := false
+	n.fault = func(op, name string) error {
+		hasHead = hasHead || (op == "sync" && strings.Contains(name, "/spare-"))
+		n.crashed = n.crashed || (hasHead && op == "rename")
 		return nil
 	}
 	if whole, err := n.tryOpen(); whole {

@@ -61,6 +61,7 @@
 //
 //	format.go      Format: creates an empty journal
 //	recover.go     Open: finds the files, and continues in a new one
+//	resume.go      continues in the newest file instead, which needs no room
 //	rebuild.go     rebuilds the state of each group from the records
 //	reader.go      reads a file in large pieces, and remembers unreadable sectors
 //	scan.go        finds batches, and the readable parts of damaged ones
@@ -96,7 +97,7 @@
 //	journal.witness   two slots of 512 bytes, outside the directory
 //
 // Each batch is written with a single write. It begins and ends on a sector boundary (512 bytes),
-// so no write touches a sector that holds durable bytes.
+// so no write changes a sector that holds durable bytes.
 //
 //	batch     offset       bytes
 //	          0            96     header
@@ -123,7 +124,7 @@
 //	          64  8  watermark: sequence number of a file
 //	          72  8  watermark: offset in that file
 //	          80  8  disk
-//	          88  4  zero
+//	          88  4  number of the process that has resumed the file, or zero
 //	          92  4  checksum of the header
 //
 //	row of a  0   8  group
@@ -221,6 +222,9 @@
 // The upper half of a position is the sequence number of a file, the lower half a sector in it. Programs
 // that know no history ignore it, and write zeros in its place.
 //
+// Files and processes take their numbers from one counter. A process has the number of the file that it begins. One
+// that resumes a file gets the next number, which stands for the file's own in its positions.
+//
 // Every checksum is a CRC32C, seeded with the incarnation of the file and the offset. So it also detects
 // bytes from an earlier use of the file, and bytes that were written to a wrong place.
 //
@@ -261,7 +265,8 @@
 //     replica of a group at most once; later replicas of the group come from Adopt. If a disk loses
 //     a part of its journal that may have listed groups, it begins another life. So does [Journal.Renew].
 //   - The journal's incarnation ([Journal.Incarnation]) grows with each Open, as long as the disk
-//     still has the newest journal file or the witness.
+//     still has the newest journal file or the witness. It needs the witness if that file was resumed
+//     without a free sector.
 //   - The history contains every mark that a process of this journal has reported, whatever crashes and
 //     reported damage lie in between. If the journal was restored from a copy, it lacks the marks of
 //     everything that was written after the copy (Lacks). Oracles: crash, old-copy-refused.
@@ -275,6 +280,9 @@
 //     full length already. When the next file is needed, the journal waits for room and tries again
 //     every 250 ms. Nothing is acknowledged meanwhile. If the disk refuses even a rename or an overwrite,
 //     the journal repeats it, and removes one spare after each second of refusals to make room.
+//     If there is room again for some spares, it releases old files to get the others.
+//   - Open needs no room, only a disk that overwrites existing bytes: see "A start without room".
+//     Oracle: start-without-room.
 //   - If the disk returns an error for durable bytes, they may still be correct, so this does not
 //     count as damage. If a second attempt fails too, the groups that may have records there are
 //     fenced, but only until the process ends. During this time, new heads do not hold the state of
@@ -313,8 +321,26 @@
 //
 // If nothing was appended to the newest file, its name may be visible but not durable, because the
 // last directory sync may have failed. Open then copies all records of the newest file into a new
-// file. Open recycles no old file before the name of the new file is durable. There is one exception:
-// if the witness names the newest file, Open may recycle the files that this file has released.
+// file, or gives the newest file its name again. Open recycles no old file before the name of the new
+// file is durable. There is one exception: if the witness names the newest file, Open may recycle the
+// files that this file has released.
+//
+// # A start without room
+//
+// Open resumes the newest file if no spare can be made, if the disk refuses a rename, or if a new file would take the
+// last spare and release none. It takes these steps, and syncs after each:
+//
+//  1. It writes the history and the new incarnation into both slots of the witness.
+//  2. It writes the valid batches after the watermark again, in place and unchanged.
+//  3. It overwrites the rest of the file with zeros, so that nothing is left of a torn batch.
+//  4. It appends a seal with the number of the process.
+//
+// The file then looks as if one process had written all of it, so damage is found as in any other. A crash between
+// the steps leaves the same records. The last 1/32 of each file is only used by a process that had to resume it for
+// lack of room, so that its groups can elect leaders and delete records however full the journal was.
+//
+// Open still needs a new file, and waits for room if there is no spare, when it finds damage that fences a replica or
+// hides the end of the newest file.
 //
 // # Limits
 //
@@ -354,7 +380,7 @@
 // these, and the journal is on its last slot, the journal may take a further file every ten seconds. A power
 // loss may bring back a removed file that a full disk had refused to empty. Open removes it again.
 //
-// Open creates one file. Normally it copies at most MaxBatchBytes into this file. If processes end
+// Open creates at most one file. Normally it copies at most MaxBatchBytes into this file. If processes end
 // again and again before the journal is sealed, or if a further file would take a slot that is held back,
 // the copy may grow to a whole file.
 //
@@ -401,8 +427,8 @@
 //     taken for a torn tail.
 //   - The loss of the newest file is not noticed if the witness is lost too, or if both slots of
 //     the witness are damaged. The remaining journal then looks complete.
-//   - The history ends with the witness, and after 27 starts that wrote something. It forgives a torn
-//     last batch, which may be damage, and a newest file whose end is damaged or cannot be read.
+//   - The history ends with the witness, and after 27 starts that wrote something or resumed a file. It forgives a
+//     torn last batch, which may be damage, and a newest file whose end is damaged or cannot be read.
 //   - If the newest file has grown beyond the length in its head, and then loses only what it has
 //     grown by, this is taken for a torn tail.
 //   - Damage that Scrub finds is not repaired in place: the file stays damaged until no group needs
@@ -414,6 +440,8 @@
 //     of the limit, the journal exceeds it during the move, because it might otherwise wait for ever. The
 //     engine's default of PendingBytes keeps them near that third in the smallest journals, and below it in others.
 //     Fewer suffice if the journal is almost full, and has lacked room for a second, or the writer lacks a file.
+//   - Each start and each election appends a few sectors, which only a checkpoint releases. If the disk never gets
+//     room, the last file is full after thousands of them. Open succeeds even then, but nothing is acknowledged.
 //   - The zeros between the records and the end of a batch have no checksum. They are never read.
 //   - Both directories of a small batch may be in the same sector. If that sector is lost, every
 //     group is fenced.

@@ -208,9 +208,9 @@ func TestNoFileFollowsOneWhoseNameIsNotDurable(t *testing.T) {
 	n.settle()
 	n.kill()
 
-	// Open syncs the directory once before it reads the files. The second sync is for the name of
-	// the new file.
-	failed := n.failSync(2, true)
+	// Open syncs the directory before it reads the files, and after it has renamed a spare. The third sync is for
+	// the name of the new file.
+	failed := n.failSync(3, true)
 	if _, err := n.tryOpen(); !errors.Is(err, env.ErrIO) || *failed == "" {
 		t.Fatalf("open after a failed directory sync (%q): %v", *failed, err)
 	}

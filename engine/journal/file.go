@@ -23,7 +23,8 @@ type file struct {
 	handle       env.File
 	size         int64
 	prepared     int64 // size when the file was begun; appends rarely make it grow
-	resumes      bool  // the file begins with records that Open has copied
+	heldBack     int64 // length of the end that this process leaves unused; see startFraction
+	resumes      bool  // Open has resumed the file, or has copied records into it
 	incarnation  uint64
 	headEnd      int64
 	begin        int64         // offset after the head and the copied records, where appends begin
@@ -35,11 +36,18 @@ type file struct {
 	neededBy     []*group // groups that need this file and no older one; see Journal.listNeeds
 	readers      int      // number of tasks that are reading the file; must be 0 to recycle it
 
+	// process is the number of the process that has resumed the file, or 0. It is the sequence number that a new
+	// file would have got, and stands for that in positions.
+	process uint64
+
 	// firstUse is the sequence number of the oldest journal file whose bytes this file may hold. It is 0
 	// for the files that Open finds.
 	firstUse  uint64
 	zeroBytes int64 // length of the beginning of a spare that is known to hold only zeros
 }
+
+// number returns the highest number that the file has used up. The next file or process gets a higher one.
+func (f *file) number() uint64 { return max(f.seq, f.process) }
 
 // zeroed reports whether f is a spare that holds only zeros.
 func (f *file) zeroed() bool { return f.zeroBytes > 0 && f.zeroBytes == f.size }

@@ -12,7 +12,20 @@ type copiedRecord struct {
 	group *group
 	rec   record
 
-	sameVote bool // the record is a new one, and does not change the term or the vote
+	sameVote bool  // the record is a new one, and does not change the term or the vote
+	offset   int64 // where Open has found the record in the newest file
+}
+
+func (c *copiedRecord) length() int { return recordHeaderBytes + len(c.rec.payload) }
+
+// writtenAt describes the record as one that is written at the given offset.
+func (c *copiedRecord) writtenAt(offset int64) writtenRecord {
+	w := writtenRecord{group: c.group, replica: c.rec.replica, hs: c.rec.hs, offset: offset, length: int64(c.length())}
+	w.traceState = !c.sameVote && (c.rec.kind == recordAppend || c.rec.kind == recordRestart)
+	if c.rec.count > 0 {
+		w.first, w.last = c.rec.index, c.rec.last()
+	}
+	return w
 }
 
 // buildFirstWrite returns the first write of a file: the head, and a batch with the copied records.
@@ -24,24 +37,17 @@ func (j *Journal) buildFirstWrite(f *file, h *head, copied []copiedRecord) ([]by
 	}
 	body := 0
 	for i := range copied {
-		body += recordHeaderBytes + len(copied[i].rec.payload)
+		body += copied[i].length()
 	}
 	w := &batchWriter{}
-	w.begin(batchHeader{
-		kind: batchData, id: j.id, incarnation: f.incarnation, seq: f.seq, offset: h.end,
-		watermark: position{f.seq, h.end},
-	}, len(copied), body)
+	w.begin(j.headerAt(batchData, f, h.end), len(copied), body)
 	records := make([]writtenRecord, len(copied))
 	for i := range copied {
 		c := &copied[i]
 		start := len(w.buf)
 		w.buf = appendRecord(w.buf, w.next(), &c.rec, nil)
 		w.added(c.rec.group, start)
-		traceState := !c.sameVote && (c.rec.kind == recordAppend || c.rec.kind == recordRestart)
-		records[i] = writtenRecord{group: c.group, replica: c.rec.replica, hs: c.rec.hs, traceState: traceState, offset: h.end + int64(start), length: int64(len(w.buf) - start)}
-		if c.rec.count > 0 {
-			records[i].first, records[i].last = c.rec.index, c.rec.last()
-		}
+		records[i] = c.writtenAt(h.end + int64(start))
 	}
 	batch := w.finish()
 	b = appendHead(b[:0], h, int64(len(batch)))

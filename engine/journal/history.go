@@ -42,7 +42,7 @@ func positionOf(seq uint64, offset int64) uint64 {
 	return seq<<32 | uint64(min(offset/sectorBytes, math.MaxUint32))
 }
 
-// firstFile returns the sequence number of the file that the process created when it began.
+// firstFile returns the number of the file in which the process began (see file.number).
 func (r run) firstFile() uint64 { return r.incarnation >> 32 }
 
 // Mark returns how far this process has come. It covers every append whose callback was called.
@@ -95,7 +95,7 @@ func parseHistory(b []byte) (h history) {
 
 // ending is what Open has found at the end of the journal.
 type ending struct {
-	seq      uint64 // the newest file, even if it is lost
+	seq      uint64 // the number of the newest file, even if it is lost (see file.number)
 	offset   int64  // no batch that begins here or later was durable; MaxInt64 if damage hides the end
 	appended bool   // something follows the first write of the file, or may follow it
 }
@@ -109,7 +109,7 @@ func (r *recovery) endLastRun() {
 	}
 	last := &h.runs[len(h.runs)-1]
 	switch {
-	case end.seq > slot.seq && end.appended:
+	case end.seq > slot.number() && end.appended:
 		// The witness has missed a write, so it may have missed a whole process.
 		h.since, h.runs = 0, nil
 	case end.seq < last.firstFile() || end.seq == last.firstFile() && !end.appended:
@@ -120,12 +120,12 @@ func (r *recovery) endLastRun() {
 	}
 }
 
-// beginRun adds this process to the history. Its first file is f.
-func (j *Journal) beginRun(f *file) {
-	j.randomHalf = uint32(f.incarnation)
+// beginRun adds this process to the history. The random number completes its incarnation.
+func (j *Journal) beginRun(random uint64) {
+	j.randomHalf = uint32(random)
 	h := &j.witness.slot.history
 	if h.since == 0 {
-		h.since = uint32(f.seq)
+		h.since = uint32(j.incarnation)
 	}
 	if h.runs = append(h.runs, run{j.Incarnation(), running}); len(h.runs) > maxRuns {
 		h.runs = h.runs[1:]

@@ -29,7 +29,8 @@ func (j *Journal) beginsFile(full bool) bool {
 	w := &j.writer
 	wishes := w.wishes
 	w.wishes = 0
-	if wishes == forPurge && !j.purgeGetsAFile() {
+	// The appends, which may free space, must not wait behind a wish for which the disk has no room.
+	if (j.spares.noSpace && len(j.spares.ready) == 0) || (wishes == forPurge && !j.purgeGetsAFile()) {
 		wishes = 0
 	}
 	needed := full || (len(j.groups.changes) > 0 && !j.closing())
@@ -122,9 +123,15 @@ func (j *Journal) ReleaseSurplus() {
 	case j.stopped() || j.phase.activity == rolling:
 	case j.writer.waits || len(j.groups.changes) > 0:
 		j.flushSoon()
-	case j.overLimit() || j.moveMakesRoom() || j.longFileBlocks() || j.hasSurplus():
+	case j.overLimit() || j.moveMakesRoom() || j.longFileBlocks() || j.hasSurplus() || j.rollGainsSpares():
 		j.wish(forRoom)
 	}
+}
+
+// rollGainsSpares reports whether the journal lacks spares, and a new file would release more than it takes.
+func (j *Journal) rollGainsSpares() bool {
+	return j.lacksOnlySpares() && len(j.spares.ready) > 0 && !j.hasUnread() &&
+		j.keptAfter(j.movable(), j.nextFileBytes()) < j.bytesFrom(0)
 }
 
 // overLimit reports whether the files in use have taken a slot that is held back, and the oldest of them can be released.

@@ -334,12 +334,9 @@ func TestRenamesAreDurableInOrder(t *testing.T) {
 	n.settle()
 	n.kill()
 	for range 2 {
-		renamed := false
+		newest := n.current()
 		n.fault = func(op, _ string) error {
-			if op == "syncdir" && renamed {
-				n.crashed = true
-			}
-			renamed = renamed || op == "rename"
+			n.crashed = n.crashed || (op == "syncdir" && n.current() != newest)
 			return nil
 		}
 		if ok, _ := n.tryOpen(); ok {

@@ -154,11 +154,16 @@ func (j *Journal) behindPurge() []*group {
 // coversPurge reports whether c covers all entries of the group that the running purge has to erase.
 func (g *group) coversPurge(c checkpoint) bool { return c.index >= min(g.purgeThrough, g.view.applied) }
 
-// mayRollToPurge reports whether a purge may begin a file. It leaves the spare that the next Open needs. It
+// mayRollToPurge reports whether a purge may begin a file. It leaves the last spare for entries that free space. It
 // also waits while a group has unreadable bytes: all files are kept then, and each new one brings the
 // group closer to a permanent fence (see keepUnread).
 func (j *Journal) mayRollToPurge() bool {
-	return len(j.spares.ready) >= min(j.cfg.Spares, 2) && !slices.ContainsFunc(j.groups.ordered, func(g *group) bool { return g.unread })
+	return len(j.spares.ready) >= min(j.cfg.Spares, 2) && !j.hasUnread()
+}
+
+// hasUnread reports whether the journal keeps all its files because a group has unreadable bytes.
+func (j *Journal) hasUnread() bool {
+	return slices.ContainsFunc(j.groups.ordered, func(g *group) bool { return g.unread })
 }
 
 // roomForAFile reports whether the journal can do without the rest of its current file, and not be full.

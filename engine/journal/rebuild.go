@@ -73,7 +73,7 @@ func (r *recovery) applyNewest() position {
 		last = r.files[n-1]
 		end.seq, end.offset = last.file.seq, last.head.end
 	}
-	r.ending = ending{max(end.seq, r.journal.witness.slot.seq), math.MaxInt64, true}
+	r.ending = ending{max(end.seq, r.journal.witness.slot.number()), math.MaxInt64, true}
 	switch w := r.journal.witness.slot.seq; {
 	case w > end.seq:
 		r.fenceForLoss(r.missing(w, "the witness"))
@@ -82,6 +82,11 @@ func (r *recovery) applyNewest() position {
 		r.beginNewLife()
 	default:
 		end = r.applyNewestFile(last)
+		r.tail.offset = last.file.end
+		if last.file.process = uint64(last.scan.process); r.ending.offset != math.MaxInt64 {
+			r.ending.seq = last.file.number() // the witness may know a later process, which has written nothing
+		}
+		r.ending.seq = max(r.ending.seq, last.file.number())
 	}
 	return end
 }
@@ -261,7 +266,7 @@ func (r *recovery) applySalvaged(f *chainFile, w salvaged, cause error) int64 {
 }
 
 // copyBatches adds the records of valid batches to r.copied, beginning at offset off. It returns
-// the offset of the first invalid batch, or `limit` if all batches are valid.
+// the offset of the first invalid batch, or `limit` if all batches are valid. It also keeps the bytes of the tail.
 func (r *recovery) copyBatches(f *chainFile, off, limit int64) int64 {
 	for off < limit {
 		b, err := f.scan.batchAt(off)
@@ -270,21 +275,33 @@ func (r *recovery) copyBatches(f *chainFile, off, limit int64) int64 {
 		}
 		for i := range b.dir.len() {
 			rec, _ := b.record(i)
-			r.copyRecord(&rec)
+			_, start, _ := b.dir.at(i)
+			r.copyRecord(&rec, off+int64(start))
+		}
+		if off >= f.file.end {
+			r.tail.bytes = append(r.tail.bytes, b.bytes...)
 		}
 		off = b.header.end()
 	}
 	return off
 }
 
-func (r *recovery) copyRecord(rec *record) {
+func (r *recovery) copyRecord(rec *record, offset int64) {
+	r.noteFence(rec)
 	g := r.journal.groups.byID[rec.group]
 	if g == nil || g.fenced != nil && !g.unread && !r.servesAgain(g, rec) {
 		return
 	}
 	kept := *rec
 	kept.payload = slices.Clone(rec.payload)
-	r.copied = append(r.copied, copiedRecord{group: g, rec: kept})
+	r.copied = append(r.copied, copiedRecord{group: g, rec: kept, offset: offset})
+}
+
+// noteFence remembers the replica if the record fences it.
+func (r *recovery) noteFence(rec *record) {
+	if rec.kind == recordFence {
+		r.fences = append(r.fences, Genesis{rec.group, rec.replica})
+	}
 }
 
 // servesAgain reports whether a record of a fenced group belongs to a new replica, which was
@@ -337,6 +354,7 @@ func (j *Journal) uncommittedBytes() (bytes int64) {
 
 // apply applies a record to the state of its group. x is the place of the record.
 func (r *recovery) apply(rec *record, x extent) {
+	r.noteFence(rec)
 	g := r.journal.groups.byID[rec.group]
 	if g == nil || g.fenced != nil && !g.adopts(rec) {
 		return

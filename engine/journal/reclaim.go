@@ -182,7 +182,7 @@ func (j *Journal) Needed() int64 { return j.space.needed }
 //
 //   - `files` is at most half of the number of files that MaxBytes allows.
 //   - After Admit has refused an append, `files` is 1 until there is room for that append. It is
-//     also 1 while the journal's limit keeps it from beginning a file.
+//     also 1 while the journal's limit keeps it from beginning a file, or it lacks only spares.
 //   - `files` is 0 if the current file has several slots, and alone keeps that append out.
 //
 // A group is left out if no entry was applied since its last checkpoint, because a new checkpoint
@@ -196,7 +196,7 @@ func (j *Journal) Laggards(files int) []env.GroupID {
 	if j.Room() >= j.space.refused {
 		j.space.refused = 0
 	}
-	if j.lacksRoom() || j.Room() < 0 {
+	if j.lacksRoom() || j.Room() < 0 || j.lacksOnlySpares() {
 		files = 1
 	}
 	j.space.laggardFiles = files

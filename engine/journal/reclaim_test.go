@@ -138,6 +138,7 @@ func TestSurplusThatMustStayCostsOneFile(t *testing.T) {
 	cfg := smallConfig()
 	cfg.RetainBytes = 2 * cfg.FileBytes
 	cfg.MaxBytes = 32 * cfg.FileBytes
+	cfg.Spares = 2 // so that each Open begins a file
 	n := newNode(t, 1, cfg, 3)
 	n.open()
 	n.put(2, journal.HardState{Term: 3, Commit: 3}, span(1, 3, 3, strings.Repeat("x", 1000)))

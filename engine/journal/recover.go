@@ -14,7 +14,8 @@ import (
 
 // Open recovers the journal in cfg.Dir and makes it ready for Append. Everything that Open reports
 // is durable. The records that were written last may exist only in the page cache, so Open first
-// writes them to a new file. If the disk has no room for that file, Open waits.
+// writes them again: into a new file, or in place if it has no room for one (resume.go). It waits
+// for room only if damage requires a new file.
 //
 // The function `fail` is called once, with the first error of a write or sync after Open. From then
 // on, the journal calls no callback of an append. The journal runs its background work in `tasks`,
@@ -107,6 +108,8 @@ type recovery struct {
 	resyncedBytes int64 // length of the batches that are copied because they may not be durable
 	findings      []finding
 	ending        ending
+	tail          tail
+	fences        []Genesis // the replicas for which the files have a record of a fence
 }
 
 // chainFile is a journal file that recovery reads.
@@ -141,7 +144,7 @@ func (r *recovery) run() error {
 		return fmt.Errorf("%w: the list of groups is lost: %w", ErrDamaged, r.lost)
 	}
 	r.reportDamage()
-	if err := r.continueInNewFile(prev); err != nil {
+	if err := r.carryOn(prev); err != nil {
 		return err
 	}
 	for _, g := range j.groups.ordered {
@@ -187,7 +190,8 @@ func (r *recovery) list() (listing, error) {
 // openChain opens the journal files that are needed, from the newest back to the oldest. The head
 // of each file names the file before it. Files that are not needed are recycled later. If a head
 // names a file that does not exist, the method `rebuild` fences the groups.
-func (r *recovery) openChain(seqs []uint64) error {
+func (r *recovery) openChain(all []uint64) error {
+	seqs := r.journal.witness.slot.withoutVoid(all)
 	for at := len(seqs) - 1; at >= 0 && (!r.headRead || seqs[at] >= r.oldest); {
 		rec, err := r.openFile(seqs[at])
 		if err != nil {
@@ -207,7 +211,7 @@ func (r *recovery) openChain(seqs []uint64) error {
 		}
 		at = next
 	}
-	return r.retireOthers(seqs)
+	return r.retireOthers(all)
 }
 
 func (r *recovery) openFile(seq uint64) (*chainFile, error) {
@@ -376,49 +380,78 @@ func (r *recovery) clearHeads(f *file) error {
 	return nil
 }
 
-// continueInNewFile creates the file in which the journal continues, and copies into it all records
-// that may exist only in the page cache. The parameter `prev` is the position up to which the old
-// files are valid. The head of the new file contains this position. Once the new file exists under
-// its final name, everything after `prev` in the old files is void.
-func (r *recovery) continueInNewFile(prev position) error {
+// carryOn chooses the file in which the journal continues. It prefers a new one, which can release old ones. The
+// parameter `prev` is the position up to which the old files stay valid in that case.
+func (r *recovery) carryOn(prev position) error {
 	j := r.journal
 	r.protectOlderSlot()
 	if err := r.freeReleased(prev); err != nil {
 		return err
 	}
-	seq := max(j.witness.slot.seq, j.witness.slot.incarnation)
-	if n := len(r.files); n > 0 {
-		newest := r.files[n-1].file
-		seq = max(seq, newest.seq)
-		if newest.seq != prev.seq {
-			r.retired = append(r.retired, newest)
-		}
+	if !r.canResume() {
+		return r.continueInNewFile(prev)
 	}
-	j.incarnation = seq + 1
+	j.spares.optional = true
+	err := j.awaitSpare(r.t)
+	j.spares.optional = false
+	if err == nil && r.costsLastSpare(prev) && r.sealFits() {
+		return r.resume(j.startBytes())
+	}
+	if err == nil {
+		err = j.renameSpare(r.t)
+	}
+	switch {
+	case errors.Is(err, env.ErrNoSpace):
+		return r.resume(0)
+	case err != nil:
+		return fmt.Errorf("journal: no file to continue in: %w", err)
+	}
+	return r.continueInNewFile(prev)
+}
+
+// lastNumber returns the highest number that a file or a process has had (see file.number).
+func (r *recovery) lastNumber() uint64 { return max(r.journal.witness.slot.number(), r.ending.seq) }
+
+// continueInNewFile creates the file in which the journal continues, and copies into it all records
+// that may exist only in the page cache. The head of the new file contains `prev`. Once the new file
+// exists under its final name, everything after `prev` in the old files is void.
+func (r *recovery) continueInNewFile(prev position) error {
+	j := r.journal
+	j.incarnation = r.lastNumber() + 1
 	r.endLastRun()
 	for _, f := range r.files {
 		if f.file.seq <= prev.seq {
 			j.files = append(j.files, f.file)
+		} else if f == r.newest() {
+			r.retired = append(r.retired, f.file)
 		}
 	}
-	f, places, err := j.startFile(r.t, seq+1, prev, func(*file) []copiedRecord { return r.copied })
+	f, places, err := j.startFile(r.t, j.incarnation, prev, func(*file) []copiedRecord { return r.copied })
 	if err != nil {
 		return err
 	}
 	f.resumes = len(r.copied) > 0
 	r.opened = append(r.opened, f)
-	// A file that was copied must not be recycled before the new file exists, because it may hold the only
-	// durable copy of the records.
+	for i := range r.copied {
+		c := &r.copied[i]
+		r.apply(&c.rec, extent{file: f, offset: places[i].offset, length: int(places[i].length)})
+	}
+	r.finish(f, f.headEnd)
+	return nil
+}
+
+// finish makes f the current file. The tail is durable there, from the given offset on.
+func (r *recovery) finish(f *file, tailOffset int64) {
+	j := r.journal
+	// A file that was copied must not be recycled earlier, because it may hold the only durable copy of the records.
 	for _, f := range r.retired {
 		j.traceRepaired(f)
 	}
 	j.spares.retired = append(j.spares.retired, r.retired...)
 	if r.resyncedBytes > 0 {
-		j.env.Tracer.Trace(env.Event{Kind: env.EventResynced, File: f.name, Offset: f.headEnd, Length: r.resyncedBytes})
-	}
-	for i := range r.copied {
-		c := &r.copied[i]
-		r.apply(&c.rec, extent{file: f, offset: places[i].offset, length: int(places[i].length)})
+		j.env.Tracer.Trace(env.Event{
+			Kind: env.EventResynced, File: f.name, Offset: tailOffset, Length: r.resyncedBytes,
+		})
 	}
 	for _, g := range j.groups.ordered {
 		g.trim()
@@ -426,7 +459,6 @@ func (r *recovery) continueInNewFile(prev position) error {
 		g.view.begin(j, g)
 	}
 	j.appendTo(f)
-	return nil
 }
 
 // freeReleased lets the files that the newest one has released become spares, if there is no other spare. They are only free
@@ -451,7 +483,7 @@ func (r *recovery) freeReleased(prev position) error {
 		named = true
 	}
 	if named && lacksSpare {
-		j.spares.retired = r.retired
+		j.spares.retired = append(j.spares.retired, r.retired...)
 		r.retired = nil
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// A full disk may refuse even a rename or an overwrite. Without these, the node can neither start nor delete records,
+// A full disk may refuse even a rename or an overwrite. Without these, the node may be unable to delete records,
 // so waiting for room might never end. Therefore the journal gives up its spares for them, one at a time.
 
 const (
@@ -31,7 +31,7 @@ type refusals struct {
 // again after RefusalPause, and call MakeRoom after each refusal, with the number of this operation's refusals so far.
 //
 // The journal begins no new spare meanwhile, because even an attempt that fails fills the disk for a moment. It gives
-// up a spare only if the refusals go on. A full disk may never have room for that spare again, and Open needs one.
+// up a spare only if the refusals go on. A full disk may never have room for that spare again.
 func (j *Journal) MakeRoom(refusals int) {
 	j.noteRefusal()
 	if r := &j.spares.refusals; refusals > ShortRefusals && j.env.Clock.Monotonic() >= r.yieldAt {

@@ -16,7 +16,7 @@ func (j *Journal) roll() {
 		old.end = j.writer.offset
 		var changed []groupChange
 		var moved []copiedRecord
-		f, records, err := j.startFile(t, old.seq+1, position{old.seq, old.end}, func(f *file) []copiedRecord {
+		f, records, err := j.startFile(t, old.number()+1, position{old.seq, old.end}, func(f *file) []copiedRecord {
 			changed = j.applyGroupChanges()
 			moved = j.movedRecords(f)
 			return moved
@@ -68,14 +68,14 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 		f.firstUse = seq
 	}
 	f.zeroBytes = 0
-	f.prepared = f.size
-	f.resumes = false
+	f.prepared, f.heldBack = f.size, j.startBytes()
+	f.resumes, f.process = false, 0
 	spare := f.name
 	name := fileName(j.cfg.Dir, seq)
 	f.seq, f.incarnation = seq, j.env.Entropy.Uint64()
 	if seq == j.incarnation {
 		// The history must say where the previous process has ended before the new file hides that.
-		if j.beginRun(f); j.witness.handle != nil {
+		if j.beginRun(f.incarnation); j.witness.handle != nil {
 			if err := j.writeSlot(t); err != nil {
 				return nil, nil, err
 			}

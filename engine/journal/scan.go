@@ -11,6 +11,7 @@ type scanner struct {
 	reader
 	seq         uint64
 	incarnation uint64
+	process     uint32 // the highest one in the headers that were read; see file.process
 }
 
 // readBatch is a batch that was read from disk. The field `bytes` is valid until the next read.
@@ -30,6 +31,7 @@ func (s *scanner) headerAt(off int64) (batchHeader, error) {
 	if h.incarnation != s.incarnation || h.seq != s.seq || h.offset != off || h.end() > s.size {
 		return h, errPlace
 	}
+	s.process = max(s.process, h.process)
 	return h, nil
 }
 

@@ -36,12 +36,14 @@ type spares struct {
 	urgent  bool   // the next file has to wait because no spare is ready
 	err     error  // why the last attempt to prepare spares failed
 	noSpace bool   // the last attempt failed because the disk was full
+	regains bool   // a spare has been created since then, but another one does not fit; see Journal.lacksOnlySpares
 	wanted  func() // wakes the task that waits for a spare
 	retry   env.Timer
 
 	longBytes int64         // size of the spare that prepareLongMove has asked for; 0 if there is none
 	longAt    time.Duration // no such spare is asked for before this time
 
+	optional  bool // Open can do without a new file, so it waits for no room
 	saveSpace bool // see Journal.SaveSpace
 	yielding  bool // an additional spare is being removed
 	refusals  refusals
@@ -56,6 +58,12 @@ const spaceRetry = 250 * time.Millisecond
 // the journal acknowledges nothing until there is room again.
 func (j *Journal) NoSpace() bool {
 	return j.starves() || (j.spares.noSpace && len(j.spares.ready) < min(j.cfg.ReserveSpares, j.cfg.Spares))
+}
+
+// lacksOnlySpares reports whether a full disk has got room again, but too little for the spares that NoSpace demands.
+// The journal's old files then have to become these spares, although no append asks for a new file.
+func (j *Journal) lacksOnlySpares() bool {
+	return j.spares.regains && len(j.files) > 1 && j.NoSpace()
 }
 
 // Cramped reports whether the disk is full and at most one prepared file (a spare) is left. The
@@ -93,11 +101,12 @@ func (j *Journal) prepareSpares() {
 		err := j.fillSpares(t)
 		s.filling, s.err = false, err
 		s.noSpace = errors.Is(err, env.ErrNoSpace)
+		s.regains = s.regains && s.noSpace
 		if s.noSpace {
 			j.retrySpares()
 		}
 		// Without an error, the writer waits for a retired file that is still being read.
-		if wanted := s.wanted; wanted != nil && err != nil && (!s.noSpace || j.closing()) {
+		if wanted := s.wanted; wanted != nil && err != nil && (!s.noSpace || j.closing() || s.optional) {
 			s.wanted = nil
 			wanted()
 		} else if err != nil && !s.noSpace {
@@ -165,6 +174,7 @@ func (j *Journal) fillSpares(t *env.Task) error {
 		default:
 			var f *file
 			if f, err = j.makeSpare(t, j.cfg.FileBytes); err == nil {
+				s.regains = s.noSpace
 				j.addSpare(f)
 			}
 		}
@@ -271,11 +281,24 @@ func (j *Journal) addSpare(f *file) {
 	}
 }
 
-// takeSpare returns a prepared file (a spare). If none is ready, it waits for one, even while the disk
-// is full. If the journal is being closed, it returns an error instead of waiting for room.
+// takeSpare returns the spare that becomes the next file, after awaitSpare.
 func (j *Journal) takeSpare(t *env.Task) (*file, error) {
+	if err := j.awaitSpare(t); err != nil {
+		return nil, err
+	}
 	s := &j.spares
-	for j.dropVainSpare(); len(s.ready) == 0; j.dropVainSpare() {
+	n := j.nextSpare()
+	f := s.ready[n]
+	s.ready = slices.Delete(s.ready, n, n+1)
+	s.inHand = append(s.inHand, f)
+	return f, nil
+}
+
+// awaitSpare waits until a spare is ready, even while the disk is full. If the journal is being closed, or Open
+// can do without, it returns an error instead of waiting for room.
+func (j *Journal) awaitSpare(t *env.Task) error {
+	s := &j.spares
+	for j.dropVainSpare(); len(s.ready) == 0 && j.failed == nil; j.dropVainSpare() {
 		j.stats.RollsWaiting = 1
 		s.err = nil
 		s.urgent = true
@@ -283,19 +306,29 @@ func (j *Journal) takeSpare(t *env.Task) (*file, error) {
 			s.wanted = done
 			j.prepareSpares()
 		})
+		j.stats.RollsWaiting = 0
 		if len(s.ready) == 0 && s.err != nil {
-			return nil, s.err
-		}
-		if j.failed != nil {
-			return nil, j.failed
+			return s.err
 		}
 	}
-	j.stats.RollsWaiting = 0
-	n := j.nextSpare()
-	f := s.ready[n]
-	s.ready = slices.Delete(s.ready, n, n+1)
-	s.inHand = append(s.inHand, f)
-	return f, nil
+	return j.failed
+}
+
+// renameSpare finds out whether the disk has room for a rename, by giving the next spare another name. The old one
+// leaves room in the directory for the name of a journal file.
+func (j *Journal) renameSpare(t *env.Task) error {
+	f, err := j.takeSpare(t)
+	if err != nil {
+		return err
+	}
+	defer j.addSpare(f)
+	name := spareName(j.cfg.Dir, j.spares.next)
+	j.spares.next++
+	if err := t.Rename(j.env.Disk, f.name, name); err != nil {
+		return fmt.Errorf("journal: rename %s: %w", f.name, err)
+	}
+	f.name = name
+	return j.syncSpares(t)
 }
 
 // dropVainSpare gives up a long spare that would take the journal's last slots, although an ordinary file would release

@@ -334,6 +334,7 @@ func TestUnreadableHead(t *testing.T) {
 	n.badSector(file, 0)
 	n.open() // Open uses the second copy of the head
 	n.wantFenced()
+	n.settle() // the older file, which has the groups too, is recycled
 	n.kill()
 	file = "journal/" + n.current()
 	n.bad = func(name string, at int64) bool { return name == file && at < 1024 }

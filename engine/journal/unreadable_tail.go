@@ -50,7 +50,7 @@ func (r *recovery) judgeUnreadableTail(f *chainFile, tail int64) {
 			id, start, _ := b.dir.at(i)
 			rec, bad := parseRecord(b.dir.record(bytes, i), place{f.scan.incarnation, b.offset}.plus(start))
 			if bad == nil && rec.group == id {
-				r.copyRecord(&rec)
+				r.copyRecord(&rec, b.offset+int64(start))
 			} else if g := r.journal.groups.byID[id]; g != nil {
 				r.fenceAfterCopies(g, err)
 			}

@@ -46,6 +46,9 @@ type witnessSlot struct {
 	history     history
 }
 
+// number returns the highest number of a file or a process that the slot knows.
+func (w *witnessSlot) number() uint64 { return max(w.seq, w.incarnation) }
+
 // put writes the slot into the first sector of b.
 func (w *witnessSlot) put(b []byte) {
 	b = b[:sectorBytes]

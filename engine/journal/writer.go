@@ -202,8 +202,8 @@ func (j *Journal) write(p plan) {
 // of MaxBatchBytes is left, the limit is the room that is left. If less is left, the limit stays
 // MaxBatchBytes, and the file may become longer than FileBytes.
 func (j *Journal) batchLimit() int64 {
-	most := int64(j.cfg.MaxBatchBytes)
-	if rest := j.current().prepared - j.current().begin - sectorBytes; rest >= most/4 {
+	most, f := int64(j.cfg.MaxBatchBytes), j.current()
+	if rest := f.prepared - f.heldBack - f.begin - sectorBytes; rest >= most/4 {
 		return min(most, rest)
 	}
 	return most
@@ -215,9 +215,9 @@ func (j *Journal) batchLimit() int64 {
 func (j *Journal) capacity() int64 {
 	f := j.current()
 	if f.resumes {
-		return f.size
+		return max(f.prepared-f.heldBack, f.begin)
 	}
-	return max(f.prepared, f.begin+j.batchLimit()+sectorBytes)
+	return max(f.prepared-f.heldBack, f.begin+j.batchLimit()+sectorBytes)
 }
 
 // begin starts a batch. It adds the commit indexes and checkpoints that have waited for this batch.
@@ -227,11 +227,16 @@ func (j *Journal) begin(kind batchKind, p plan) {
 	if m, ok := j.env.Disk.(env.BufferMaker); ok && !j.writer.bufferMade {
 		j.writer.bufferMade, j.writer.batch.fast = true, m.MakeBuffer()
 	}
-	j.writer.batch.begin(batchHeader{
-		kind: kind, id: j.id, incarnation: f.incarnation, seq: f.seq, offset: j.writer.offset,
-		watermark: position{f.seq, j.writer.offset},
-	}, p.records, p.body)
+	j.writer.batch.begin(j.headerAt(kind, f, j.writer.offset), p.records, p.body)
 	j.putDeferred()
+}
+
+// headerAt returns the header of a batch before which the whole file is durable.
+func (j *Journal) headerAt(kind batchKind, f *file, offset int64) batchHeader {
+	return batchHeader{
+		kind: kind, id: j.id, incarnation: f.incarnation, seq: f.seq, offset: offset,
+		watermark: position{f.seq, offset}, process: uint32(f.process),
+	}
 }
 
 // put adds a record to the batch. The record has the next n entries of the request that are not
@@ -363,7 +368,7 @@ func (j *Journal) batchDurable() {
 	b := &j.writer.inFlight
 	f := j.current()
 	if !b.seal {
-		j.position = positionOf(f.seq, j.writer.offset)
+		j.position = positionOf(f.number(), j.writer.offset)
 	}
 	j.writer.offset, j.sealing.sealed = b.end, b.seal
 	for i := range b.records {

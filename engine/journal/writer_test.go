@@ -393,37 +393,6 @@ func (n *node) grows(name string) bool {
 	return f != nil && int64(len(f.cache)) < n.cfg.FileBytes
 }
 
-// TestFullDiskAtOpen checks that Open waits until there is room for the next file, if the disk is
-// full after a crash.
-func TestFullDiskAtOpen(t *testing.T) {
-	n := newNode(t, 1, smallConfig(), 1)
-	n.open()
-	n.settle()
-	lift := n.fullDisk()
-	acked := uint64(0)
-	last := n.fill(&acked)
-	lift()
-	n.kill()
-	lift = n.fullDisk()
-	opened := false
-	n.tasks.Go("open", func(task *env.Task) {
-		var err error
-		if n.j, err = journal.Open(task, n.env(), n.cfg, testID, nil, n.tasks, func(err error) { n.failed = err }); err != nil {
-			t.Error(err)
-		}
-		opened = true
-	})
-	n.after(2 * time.Second)
-	if opened {
-		t.Fatal("opened without room for the next file")
-	}
-	lift()
-	n.run(func() bool { return opened })
-	if got := n.j.Groups()[0].Last; got < acked || got > last {
-		t.Errorf("last entry %d, %d were acknowledged", got, acked)
-	}
-}
-
 // TestCloseOnAFullDisk checks that Close returns an error on a full disk, and does not wait for
 // room.
 func TestCloseOnAFullDisk(t *testing.T) {
@@ -553,8 +522,12 @@ func TestSpareFailsAfterClose(t *testing.T) {
 	for seed := range uint64(40) { // with some seeds, the spare is complete before Close
 		n := newNode(t, seed, cfg, 1)
 		filling := func(op, name string) bool { return op == "write" && strings.Contains(name, "/spare-") }
+		hasSpare := false
+		n.hold = func(op, name string) bool {
+			hasSpare = hasSpare || op == "rename"
+			return hasSpare && filling(op, name) && n.grows(name)
+		}
 		n.open()
-		n.hold = filling
 		n.put(1, journal.HardState{Term: 1}, span(1, 3, 1, "a"))
 		var closed []error
 		n.j.Close(func(err error) { closed = append(closed, err) })
