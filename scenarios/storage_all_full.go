@@ -3,11 +3,12 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
 // allFull fills all disks at once while transactions are open and consumer groups read. In half of the runs,
-// a node restarts meanwhile. The oracle reserve judges the result.
+// a node restarts again and again meanwhile. The oracles reserve and start-without-room judge the result.
 func allFull() Scenario {
 	const name = "all-disks-full"
 	return Scenario{
@@ -26,10 +27,26 @@ func allFull() Scenario {
 			at := drawNs(draw, 6*time.Second, 8*time.Second)
 			s.Faults = []cluster.Fault{{AtNs: at, ForNs: s.DurationNs - at, Kind: cluster.FullDisk, Role: cluster.RoleAll}}
 			if draw.Chance(1, 2) {
-				s.Faults = append(s.Faults, killDuringWrite(draw, at+drawNs(draw, time.Second, 3*time.Second), anyNode(&s, draw)))
+				s.Faults = append(s.Faults, restartsOfOneNode(&s, draw, at, at+int64(8*time.Second))...)
 			}
 			return s
 		},
 		Check: checkReached(name, "damage/no-space"),
 	}
+}
+
+// restartsOfOneNode stops or kills a node several times between two moments.
+func restartsOfOneNode(s *cluster.Schedule, draw *sim.Rand, from, until int64) (faults []cluster.Fault) {
+	node := anyNode(s, draw)
+	for at := from; at < until; at += drawNs(draw, 500*time.Millisecond, 2*time.Second) {
+		f := killDuringWrite(draw, at, node)
+		switch draw.Pick(4) {
+		case 0:
+			f = cluster.Fault{AtNs: at, ForNs: f.ForNs, Kind: cluster.Stop, Nodes: node}
+		case 1:
+			f.On, f.Nth = "", 0 // an idle node may not write at all
+		}
+		faults = append(faults, f)
+	}
+	return faults
 }

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -28,6 +29,18 @@ func filledDisk() Scenario {
 			s.Faults = append(s.Faults, small)
 			for at := drawNs(draw, 12*time.Second, 20*time.Second); at < s.DurationNs-int64(time.Second); at += drawNs(draw, time.Second, 6*time.Second) {
 				s.Faults = append(s.Faults, killDuringWrite(draw, at, anyNode(&s, draw)))
+			}
+			s.Disk.StrictRoom = draw.Chance(1, 2)
+			if draw.Chance(1, 2) {
+				// For a while, another program takes every byte that becomes free, from a moment in a checkpoint on.
+				at := drawNs(draw, 4*time.Second, 25*time.Second)
+				restarts := restartsOfOneNode(&s, draw, at, at+int64(6*time.Second))
+				first := &restarts[0]
+				first.Kind, first.Mode = cluster.Crash, ""
+				first.On, first.Where, first.Nth = schedule.OnCall, "rename copy of checkpoint", 1
+				taken := *first
+				taken.Kind, taken.ForNs = cluster.FullDisk, int64(12*time.Second)
+				s.Faults = append(append(s.Faults, taken), restarts...)
 			}
 			return s
 		},

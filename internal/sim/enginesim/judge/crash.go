@@ -23,7 +23,9 @@ import (
 var (
 	noRoom = excuse.Declare(excuse.Excuse{
 		Name: "no-room", Oracles: []string{world.OracleCrash},
-		When: "a start, a command or the installation of a snapshot fails for lack of room, which the disk has refused", Until: "the process exits",
+		When: "a first start, a start with a further fault, a command or the installation of a snapshot fails for " +
+			"lack of room, which the disk has refused",
+		Until: "the process exits",
 	})
 	replicaUnwanted = excuse.Declare(excuse.Excuse{
 		Name: "replica-unwanted", Oracles: []string{world.OracleCrash},
@@ -117,11 +119,11 @@ func (c *Events) deleted(h *view.Host, g *view.Group) bool {
 	return s != nil && s.Verdict(g.ID) == metadata.Drop
 }
 
-// Failed is called when a node has stopped itself, although the cluster has not given it up. A full disk may keep a
-// node from starting, but must not stop one that serves.
+// Failed is called when a node has stopped itself, although the cluster has not given it up. A full disk may end a
+// first start or a stop, but neither a later start nor a node that serves.
 func (c *Events) Failed(h *view.Host, err error) {
 	why := causeOf(err)
-	if !c.mayStop(h, why) && (h.Serves() || !c.lackedRoom(h, why)) {
+	if !c.mayStop(h, why) && (h.Serves() || !c.Starts.mayLackRoom(h) || !c.lackedRoom(h, why)) {
 		c.crashed(fmt.Sprintf("node %d stopped itself", h.ID), err)
 	}
 }

@@ -17,8 +17,9 @@ const toleranceBase = 750 * time.Millisecond
 
 var replicaUnopened = excuse.Declare(excuse.Excuse{
 	Name: "replica-unopened", Oracles: []string{checker.ISRAccuracy},
-	When: "a follower has not been open since its node's start, and the disk lacked room a moment ago",
-	For:  3 * time.Second, // the node tries again each second
+	When: "a follower has not been open since its node's start, and a disk that is damaged or has refused " +
+		"overwrites lacked room a moment ago",
+	For: 3 * time.Second, // the node tries again each second
 })
 
 // InSync compares the in-sync sets that leaders report with the real state of the replicas.
@@ -89,8 +90,9 @@ func isLearner(r *view.Replica) bool {
 // waitsForRoom reports whether a full disk has kept a running node from opening a replica. Such a replica answers no
 // leader, whatever it has on its disk.
 func (c *InSync) waitsForRoom(r *view.Replica) bool {
-	m := r.Current()
-	return m != nil && !m.Recovered && r.Host.RefusedRoom() &&
+	m, h := r.Current(), r.Host
+	hindered := h.Short() || h.ShortageEnd() != 0 || h.Damage.LastsAnywhere()
+	return m != nil && !m.Recovered && hindered && h.RefusedRoom() &&
 		c.found.Allows(checker.ISRAccuracy, replicaUnopened, r.Host.RoomyNs(), 0)
 }
 

@@ -52,6 +52,7 @@ type Judge struct {
 	Searches     *Searches
 	Service      *Service
 	Settings     *Settings
+	Starts       *Starts
 	Voters       *Voters
 
 	found   *runs.Findings
@@ -85,6 +86,7 @@ func New(cluster *view.Cluster, found *runs.Findings, p *probes.Prober, onEvent 
 	c.Promises = &Promises{Judge: c}
 	c.Service = &Service{Judge: c}
 	c.Settings = &Settings{Judge: c}
+	c.Starts = &Starts{Judge: c, served: map[*view.Host]*view.Process{}}
 	c.monitor = checker.NewMonitor(checker.Config{Groups: c.CheckedGroups()}, func(node uint64, file string, off, n int64) bool {
 		return c.Hosts[node-1].Disk().Durable(file, off, n)
 	})
@@ -282,6 +284,7 @@ func (c *Judge) Sample() {
 	for _, h := range c.Hosts {
 		c.Readiness.judgeReadiness(h)
 		c.Files.judgeFailedSync(h)
+		c.Starts.judgeStart(h)
 		c.Published.judgePublished(h.Process, jobs)
 	}
 	c.Backpressure.sample()
