@@ -80,7 +80,9 @@ func RunFormatted(ctx context.Context, c Config, log *slog.Logger, started func(
 				return err
 			}
 			err := serveOnce(ctx, c, log, started)
-			switch {
+			switch claim, claimed := errors.AsType[claimedError](err); {
+			case claimed:
+				return c.noteClaim(claim.by)
 			case errors.Is(err, errLostDisk):
 				log.Warn("the node was formatted as a new one, but the cluster knows it: it has lost its disk")
 			case errors.Is(err, errOtherBeginning):

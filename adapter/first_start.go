@@ -59,6 +59,9 @@ func (n *Node) awaitFirstNodes(ctx context.Context) error {
 	defer n.firstStart.Store(uint32(rpc.NotWaiting))
 	defer n.firstNodes.Store(nil)
 	n.firstStart.Store(uint32(rpc.Waiting))
+	if err := n.listenForCluster(ctx); err != nil {
+		return err
+	}
 	for logged := ""; ; {
 		if s := clusterOf(ctx, &n.cfg, true); s != nil {
 			if me, known := s.Node(env.NodeID(n.cfg.Node)); known && me.Disk != 0 {

@@ -34,6 +34,7 @@ type note struct {
 	Program    Config       `yaml:"program"`
 	GivenUp    []string     `yaml:"givenUp,omitempty"`
 	ReplacedBy uint64       `yaml:"replacedBy,omitempty"` // id of the cluster that has replaced this one
+	ClaimedBy  uint64       `yaml:"claimedBy,omitempty"`  // see states_alone.go
 	Token      clusterToken `yaml:"token,omitempty"`
 }
 
@@ -43,7 +44,7 @@ func (c *Config) remember(replacedBy uint64) error {
 		Program: Config{
 			Cluster: c.Cluster, Node: c.Node, Nodes: c.Nodes, FirstNodes: c.FirstNodes, TLS: c.TLS, Tuning: c.Tuning,
 		},
-		GivenUp: c.states.givenUp, ReplacedBy: replacedBy, Token: c.states.token,
+		GivenUp: c.states.givenUp, ReplacedBy: replacedBy, ClaimedBy: c.states.claimedBy, Token: c.states.token,
 	}
 	dir, err := os.Getwd()
 	if err == nil {

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -39,6 +40,10 @@ type Config struct {
 	// Secret proves to the other nodes that this node belongs to the cluster. A node with a Guard
 	// demands either this proof or a certificate for servers.
 	Secret []byte
+
+	// Screen, if set, is asked before anything else about each stream that a node of any cluster opens to this
+	// node's number. It may wait. After an error, the stream is closed, and the caller soon tries again.
+	Screen func(ctx context.Context, from env.NodeID, cluster uint64) error
 
 	Log *slog.Logger // default slog.Default()
 }

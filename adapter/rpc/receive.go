@@ -45,6 +45,11 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 	if err != nil {
 		return err
 	}
+	if h := first.GetHello(); n.cfg.Screen != nil && h.GetTo() == uint64(n.cfg.Node) {
+		if err := n.cfg.Screen(stream.Context(), env.NodeID(h.GetFrom()), h.GetCluster()); err != nil {
+			return status.Error(codes.Unavailable, err.Error())
+		}
+	}
 	token := tokenOf(stream.Context())
 	p, err := n.checkHello(first, token)
 	if err != nil {
