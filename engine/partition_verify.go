@@ -44,7 +44,9 @@ func (p *partition) askedToVerify(from env.NodeID, o *wire.Control) {
 	if !p.serves() || o.To != p.replica.Self() || o.Term < p.replica.Term() {
 		return
 	}
-	if v := p.verification; v != nil && v.question.ID == o.ID && v.opens == p.opens {
+	if v := p.verification; v != nil && v.answers(o) && v.opens == p.opens {
+		v.leader = from
+		v.question = *o
 		v.askedAt = n.env.Clock.Monotonic()
 		p.tellVerified(v)
 		return
@@ -63,6 +65,12 @@ func (p *partition) askedToVerify(from env.NodeID, o *wire.Control) {
 			p.verification = nil // the next question begins again
 		}
 	})
+}
+
+// answers reports whether v serves for a question. A new one joins a pass that is under way. Otherwise a move would
+// never end if its leader changed more often than a pass takes.
+func (v *verification) answers(o *wire.Control) bool {
+	return v.question.ID == o.ID || (!v.read && v.question.VerifiesJournal() == o.VerifiesJournal())
 }
 
 // interruptsVerification reports whether an error only means that the files must be read again.

@@ -233,3 +233,33 @@ func TestNoMoveToFewerReplicasBeginsWhileAnOldNodeCouldLead(t *testing.T) {
 		t.Errorf("the answer is %+v", r)
 	}
 }
+
+// TestANewQuestionJoinsAVerification gives each question to a slow node another id, as if from a new leader.
+func TestANewQuestionJoinsAVerification(t *testing.T) {
+	w, g := placedOn(t, 3, nil, 1, 2)
+	var asked, sent uint64
+	w.rewrite = func(_ env.NodeID, b []byte) []byte {
+		frame, err := wire.Decode(b)
+		if err != nil {
+			return b
+		}
+		for _, m := range frame.Messages {
+			switch {
+			case m.Own != nil && m.Own.Kind == wire.ControlVerify:
+				asked = m.Own.ID
+				sent++
+				m.Own.ID = sent
+			case m.Own != nil && m.Own.Kind == wire.ControlVerified:
+				m.Own.ID = asked
+			}
+		}
+		return wire.AppendFrame(nil, &frame)
+	}
+	w.nodes[1].disk.SetSlow(100 * time.Millisecond)
+	w.administer(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: []env.NodeID{2}}}})
+	w.sleep(time.Second)
+	w.settled("t", 2)
+	if sent < 2 {
+		t.Errorf("the pass has ended after %d questions", sent)
+	}
+}
