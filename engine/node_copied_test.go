@@ -194,3 +194,13 @@ func TestASnapshotIsRecognizedByAProcessThatWroteNothing(t *testing.T) {
 	two.start()
 	three.endsAsSnapshot()
 }
+
+func TestASnapshotWithoutItsWitnessIsRecognized(t *testing.T) {
+	w, snapshot := snapshotWorld(t, false)
+	three := w.nodes[2]
+	three.crash()
+	three.disk.Restore(snapshot)
+	three.disk.LoseEntry("journal.witness")
+	three.start()
+	three.endsAsSnapshot()
+}

@@ -216,7 +216,8 @@
 //	          56  4    era: the number of calls of Disown
 //	          60  4    sequence number of the file with which the history begins; 0 if there is none
 //	          64  444  up to 27 processes, the oldest first, then zeros: the incarnation (8) and the
-//	                   position at which the process ended (8)
+//	                   position at which the process ended (8). The incarnation 1 stands for all
+//	                   processes before the history began
 //	          508 4    checksum
 //
 // The upper half of a position is the sequence number of a file, the lower half a sector in it. Programs
@@ -427,8 +428,9 @@
 //     taken for a torn tail.
 //   - The loss of the newest file is not noticed if the witness is lost too, or if both slots of
 //     the witness are damaged. The remaining journal then looks complete.
-//   - The history ends with the witness, and after 27 starts that wrote something or resumed a file. It forgives a
-//     torn last batch, which may be damage, and a newest file whose end is damaged or cannot be read.
+//   - The history ends after 27 starts that wrote something or resumed a file. If the witness is lost, only the
+//     end of the journal at that time is known. The history forgives a torn last batch, which may be damage, and a
+//     newest file whose end is damaged or cannot be read.
 //   - If the newest file has grown beyond the length in its head, and then loses only what it has
 //     grown by, this is taken for a torn tail.
 //   - Damage that Scrub finds is not repaired in place: the file stays damaged until no group needs

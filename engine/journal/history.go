@@ -35,6 +35,9 @@ const (
 	runBytes          = 16
 	maxRuns           = (witnessSumAt - witnessHistoryAt - historyFixedBytes) / runBytes
 	running           = math.MaxUint64 // the end of a process that no Open has followed yet
+	// forgotten stands for the incarnations of all processes before history.since, in a history that has begun anew.
+	// Such a run is the first one.
+	forgotten = 1
 )
 
 // positionOf packs a file's sequence number and an offset into one number.
@@ -55,10 +58,24 @@ func (j *Journal) History() []byte { return j.history }
 // mark must be one of the same disk. The result is false if the history does not reach back so far.
 func Lacks(encodedHistory []byte, m Mark) bool {
 	h := parseHistory(encodedHistory)
-	if h.since == 0 || m.Position>>32 < uint64(h.since) || m.Era < uint64(h.era) {
+	if h.since == 0 || m.Era < uint64(h.era) {
 		return false
 	}
+	if m.Position>>32 < uint64(h.since) {
+		return len(h.runs) > 0 && h.runs[0].incarnation == forgotten && m.Position >= h.runs[0].end
+	}
 	return !slices.ContainsFunc(h.runs, func(r run) bool { return r.incarnation == m.Incarnation && m.Position < r.end })
+}
+
+// Inherited returns the furthest mark that a history has of the processes before the one that it belongs to. Its
+// Position is 0 if there is none.
+func Inherited(encodedHistory []byte) Mark {
+	h := parseHistory(encodedHistory)
+	if len(h.runs) < 2 || h.runs[len(h.runs)-2].incarnation == forgotten {
+		return Mark{}
+	}
+	last := h.runs[len(h.runs)-2]
+	return Mark{Incarnation: last.incarnation, Era: uint64(h.era), Position: last.end - 1}
 }
 
 // Disown gives up whatever the journal may have lost: from the next Open on, it lacks no mark that exists now.
@@ -104,14 +121,17 @@ type ending struct {
 func (r *recovery) endLastRun() {
 	slot := &r.journal.witness.slot
 	h, end := &slot.history, r.ending
+	anew := []run{{incarnation: forgotten, end: positionOf(end.seq, end.offset)}}
 	if len(h.runs) == 0 {
+		h.runs = anew
 		return
 	}
 	last := &h.runs[len(h.runs)-1]
 	switch {
 	case end.seq > slot.number() && end.appended:
 		// The witness has missed a write, so it may have missed a whole process.
-		h.since, h.runs = 0, nil
+		h.since = 0
+		h.runs = anew
 	case end.seq < last.firstFile() || end.seq == last.firstFile() && !end.appended:
 		// The process has reported no position. A node that restarts again and again keeps its history.
 		h.runs = h.runs[:len(h.runs)-1]

@@ -86,6 +86,7 @@ func TestCrashesLoseNoMark(t *testing.T) {
 		for range 60 { // more than the history has room for
 			n.crashAt = n.steps + n.rng.IntN(150)
 			if n.open() {
+				marks = append(marks, journal.Inherited(n.j.History()))
 				n.wantLacks(false, "after a crash", marks...)
 				for !n.crashed {
 					marks = append(marks, n.vote())
@@ -125,5 +126,23 @@ func TestDamageIsNoSnapshot(t *testing.T) {
 		harm(n, "journal/"+n.current(), int64(uint32(marks[2].Position))*512)
 		n.open()
 		n.wantLacks(false, what, marks...)
+	}
+}
+
+func TestASnapshotWithoutAWitnessLacksLaterMarks(t *testing.T) {
+	n := newNode(t, 1, testConfig(), 1)
+	n.open()
+	before := n.vote()
+	restore := n.snapshot()
+	n.vote()
+	later := n.vote()
+	restore()
+	n.lose(witnessSlot)
+	for range 3 {
+		n.open()
+		n.wantLacks(false, "before the snapshot", before)
+		n.wantLacks(true, "after the snapshot", later)
+		n.vote()
+		n.kill()
 	}
 }
