@@ -156,7 +156,7 @@ func (p *partition) startRepair() {
 //
 // If all copies are damaged, the file is put together from their good batches. If no copy has some batch
 // whole, the file stays damaged, and the other replicas are asked again later. Until then,
-// PartitionStatus.Damaged lists the offsets of the file.
+// PartitionStatus.Damaged lists the offsets of the file, whose intact batches can be read.
 func (p *partition) repairAll(t *env.Task, k Keeper) error {
 	for p.keeper == k && !p.ended {
 		wait := time.Duration(0)
@@ -234,6 +234,9 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 	r.lost = errors.Is(err, ship.ErrSources)
 	if !r.lost {
 		return p.node.cfg.Tick
+	}
+	if log, ok := p.keeper.(*wal.Log); ok {
+		log.ReadAround(b.Base)
 	}
 	if !r.traced {
 		r.traced = true

@@ -279,6 +279,7 @@ func (l *Log) proveRepaired(t *env.Task, s *segment, b BadFile) error {
 		s.index, s.hasIndexFile = x, false
 	}
 	s.verified = s.extent == e
+	s.intact = nil
 	// A compaction may have replaced the segment meanwhile by one with the same bytes, and so the same name in
 	// transfers. If its file is missing, it still needs a repair.
 	l.bad = slices.DeleteFunc(l.bad, func(o BadFile) bool { return o.name == b.name && o.File == b.File })

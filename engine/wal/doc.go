@@ -25,7 +25,8 @@
 // checkpoint.go makes the state durable and open.go restores it. Package checkpoints defines in
 // which order the files of a checkpoint are written, read and removed. snapshot.go, reuse.go and
 // restore.go transfer a whole log to another replica. damage.go lists and repairs damaged files,
-// scrub.go looks for them, and repair_marks.go has an unfinished repair repeated. valid.go has the
+// scrub.go looks for them, and repair_marks.go has an unfinished repair repeated. read_around.go reads
+// what is intact in a segment that cannot be repaired. valid.go has the
 // invariants. leftover.go starts an empty log if the checkpoint is lost, and keeps
 // the old segments for reuse. inspect.go verifies single files without opening a log. alone.go and
 // salvage.go are for the logs of unreplicated partitions, which have no journal (package direct).

@@ -73,6 +73,9 @@ func (l *Log) readDisk(t *env.Task, memory Memory, offset, limit int64, maxBytes
 			return nil, fmt.Errorf("%w: %d, the log was trimmed to %d", ErrOffsetOutOfRange, offset, l.state.start)
 		}
 		if err != nil {
+			if s := l.segmentAt(offset); len(batches) > 0 && s != nil && s.intact != nil {
+				return batches, nil // the next read begins at the damage
+			}
 			return nil, err
 		}
 		switch {
@@ -135,6 +138,9 @@ const largeSpanBytes = 128 << 10
 // ones after it, but only within the segment. The result `next` is the offset after the last batch
 // that it returns.
 func (l *Log) readThrough(t *env.Task, memory Memory, s *segment, offset, limit int64, maxBytes int) (batches []byte, next int64, err error) {
+	if s.intact != nil {
+		return l.readAround(t, s, offset, limit, maxBytes)
+	}
 	defer l.hold(s)()
 	x, err := l.indexToRead(t, s, offset, maxBytes)
 	if err != nil {

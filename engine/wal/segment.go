@@ -53,6 +53,7 @@ type segment struct {
 	extent
 	file         *handle
 	index        *index
+	intact       *index // of the batches that readAround has found; nil unless ReadAround was called
 	times        times
 	unloaded     *extent  // part at the beginning for which `index` has no entries; nil if there is none
 	hasIndexFile bool     // there is a file with the index
