@@ -79,7 +79,7 @@ func (c *LastCopy) Name() string {
 }
 
 // Stands reports whether every group with a usable copy can continue without the other nodes. If
-// so, TakeOver has nothing to do.
+// so, TakeOver is only needed if the directory was restored from a copy, so that no id or epoch repeats.
 func (r *Remains) Stands() bool {
 	return !slices.ContainsFunc(r.Copies, func(c LastCopy) bool { return c.Usable && !c.Stands })
 }
@@ -301,9 +301,6 @@ func partitionName(topic string, number int32) string { return fmt.Sprintf("%s/%
 // alone, and this must be true before the new metadata is stored. If the process ends before that,
 // the next attempt skips the partitions that can already continue alone.
 func (n *Node) continueAlone(t *env.Task, r *Remains) error {
-	if r.Stands() {
-		return nil
-	}
 	for i, p := range n.replicated {
 		if c := &r.Copies[i]; c.Usable && !c.Stands {
 			if err := p.replica.ReadRest(t); err != nil {

@@ -353,6 +353,19 @@ func TestARecoveryRaisesTheEpochOfASingleReplica(t *testing.T) {
 	}
 }
 
+// TestARecoveryRaisesTheEpochsOfASingleNode checks a directory that needs no other node at all. It may be a backup, too.
+func TestARecoveryRaisesTheEpochsOfASingleNode(t *testing.T) {
+	w := newManaged(t, 1, nil)
+	w.formatAndStart()
+	w.active(1)
+	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1})
+	w.produce("a", 0, "before")
+	w.nodes[0].crash()
+	if got := w.nodes[0].recoverAndUse("a"); got.epochs[0] < 1<<16 {
+		t.Errorf("after the recovery there is %+v", got)
+	}
+}
+
 func TestMinISRIsInForceAgainAfterARecovery(t *testing.T) {
 	w := newManaged(t, 3, nil)
 	w.formatAndStart()

@@ -71,11 +71,13 @@ docs/replicate/recovery.md.`,
 // recoverAccepts holds the confirmations that the user has given.
 type recoverAccepts struct{ loss, broken bool }
 
-// check returns an error if this node works without the others, because then no recovery is needed.
-// It also returns an error if the user has not given all necessary confirmations.
+// check returns an error if the user has not given all necessary confirmations. It also says if this node works without
+// the others, because then only a restored directory needs a recovery.
 func (a recoverAccepts) check(r *engine.Remains) error {
-	if r.Stands() {
-		return usage{errors.New(`nothing was changed: this node works without the others; start it with "adapter serve", and remove lost nodes with "adapter node remove NODE --force"`)}
+	if r.Stands() && !a.loss {
+		return usage{errors.New(`nothing was changed: this node works without the others; ` +
+			`start it with "adapter serve", and remove lost nodes with "adapter node remove NODE --force". ` +
+			`Only if its directory was restored from a copy, repeat the command with --accept-data-loss`)}
 	}
 	return a.checkLoss(r.Broken())
 }
@@ -113,9 +115,6 @@ func showRemains(out io.Writer, c *adapter.Config, r *engine.Remains) {
 	}
 	if len(r.Missing) > 0 {
 		fmt.Fprintf(out, "\nThis node has no usable copy of %s.\n", metadata.Enumerate(r.Missing))
-	}
-	if r.Stands() {
-		return
 	}
 	showGivenUp(out, r)
 	fmt.Fprint(out, `

@@ -66,7 +66,8 @@ func TestTheLastOfThreeNodesIsRecovered(t *testing.T) {
 		}
 	}
 	commandWorks(t, "", "recover", "--config", last.File(), "--accept-data-loss")
-	commandFails(t, "works without the others", "recover", "--config", last.File(), "--accept-data-loss")
+	commandFails(t, "works without the others", "recover", "--config", last.File())
+	commandWorks(t, "", "recover", "--config", last.File(), "--accept-data-loss") // as for a restored directory
 	startAgain(t, last)
 	awaitLeader(t, server, nil)
 	if got := commandWorks(t, "", "consume", "text", "--from-beginning", "--to-end", "--server", server); got != lines {
