@@ -21,7 +21,9 @@ type drill struct {
 	press func(s *cluster.Schedule, draw *sim.Rand)
 }
 
-var drills = []drill{journalDrill, snapshotDrill, membersDrill, repairDrill, compactionDrill, electionDrill, groupDrill}
+var drills = []drill{
+	journalDrill, snapshotDrill, membersDrill, repairDrill, compactionDrill, electionDrill, groupDrill, operatorDrill,
+}
 
 // drillScenarios returns the scenario "drills", whose seeds take the drills in turn, and a scenario for each drill.
 func drillScenarios() []Scenario {
@@ -61,14 +63,23 @@ func (d drill) schedule(seed uint64) cluster.Schedule {
 	s.Disk.StrictRoom = sim.NewRand(seed, "strict room", 0).Chance(3, 4)
 
 	d.press(&s, draw)
-	drawCounters(&s, sim.NewRand(seed, "counters", 0))
+	if !s.Operator { // its oracles know no limits
+		drawRest(&s, draw)
+	}
+	slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
+	return s
+}
+
+// drawRest draws what a drill has left open.
+func drawRest(s *cluster.Schedule, draw *sim.Rand) {
+	drawCounters(s, sim.NewRand(s.Seed, "counters", 0))
 
 	if s.Managed {
 		s.DurationNs += managedBoot
 	}
 	own := maps.Clone(s.Limits)
-	drawLimits(&s, draw)
-	drawFrequentLimits(&s, seed)
+	drawLimits(s, draw)
+	drawFrequentLimits(s, s.Seed)
 	maps.Copy(s.Limits, own)
 	for name, value := range own { //lockstep:unordered each name is deleted on its own
 		if value == byDefault {
@@ -78,11 +89,9 @@ func (d drill) schedule(seed uint64) cluster.Schedule {
 	if len(s.Limits) == 0 {
 		s.Limits = nil
 	}
-	scrubIfDamaged(&s)
-	disableUnsafeLeases(&s)
-	chooseLosses(&s, draw)
-	slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
-	return s
+	scrubIfDamaged(s)
+	disableUnsafeLeases(s)
+	chooseLosses(s, draw)
 }
 
 // threeReplicas gives the cluster so many nodes, and each partition three replicas.

@@ -180,7 +180,7 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 		"Network.SplitPPM":    "only for programs", "Network.JoinPPM": "only for programs",
 		"Locks.SlowPPM": "only for programs", "Locks.DelayNs": "only for programs", "MachineClocks": "only for simtest.Replicated",
 		"Programs": "only for programs", "Date": "only for programs", "SyncedNs": "only for programs", "Shrunk": "only shrinking sets it",
-		"ClientSeed": "only for programs",
+		"ClientSeed": "only for programs", "Operator": "it needs oracles of its own, as in drill-operator",
 	}
 	keys := map[string][]string{}
 	for _, l := range schedule.Limits() {

@@ -21,6 +21,7 @@
 //	fault.go, fault_*.go    the kinds of faults that only the engine has, and whom faults strike
 //	atlas.go, damage.go     how much damage is allowed, and where; lost.go has what a power loss destroys
 //	operator*.go            the operators of managed clusters; chooser.go chooses one of replicas that differ
+//	exercise*.go            runs in which an operator tries anything (Schedule.Operator), with phases of their own
 //
 //	schedule.go, names.go   the names by which programs know the types of internal packages
 //	guest.go                other programs in place of nodes

@@ -28,6 +28,9 @@ func Run(s Schedule, o Options) (*Result, error) {
 	if err := schedule.Prepare(&s, false); err != nil {
 		return nil, err
 	}
+	if s.Operator {
+		return runExercise(s, o), nil
+	}
 	c := newCluster(s, o)
 	defer c.world.Enter()()
 	c.world.Run()

@@ -114,6 +114,7 @@ func (s *Schedule) Validate() error {
 	s.checkLimits(&c)
 	s.checkTopicSettings(&c)
 	s.checkWorkload(&c)
+	s.checkOperator(&c)
 	c.between("faults", int64(len(s.Faults)), 0, maxFaults)
 	for i := range s.Faults {
 		s.Faults[i].check(&c, fmt.Sprintf("faults[%d]", i), s)
@@ -157,6 +158,20 @@ func (s *Schedule) checkWorkload(c *fieldCheck) {
 	}
 	if c.err == nil && !s.Managed && s.Workload.AdminRequestsPerMinute > 0 {
 		c.err = &fieldError{"managed", "only a managed cluster has an administrator"}
+	}
+}
+
+// checkOperator checks that a run with Schedule.Operator has only faults whose effects its oracles know.
+func (s *Schedule) checkOperator(c *fieldCheck) {
+	if !s.Operator {
+		return
+	}
+	if c.err == nil && !s.Managed {
+		c.err = &fieldError{"managed", "only a managed cluster has an operator"}
+	}
+	for i := range s.Faults {
+		c.oneOf(fmt.Sprintf("faults[%d].kind", i), s.Faults[i].Kind,
+			Crash, PowerLoss, Stop, Pause, Partition, OneWay, Clog, Rot, LostDisk, LoseNode)
 	}
 }
 

@@ -87,6 +87,10 @@ type Schedule struct {
 	// Beyond allows more disk damage than the protocol tolerates.
 	Beyond bool `json:"beyond,omitempty"`
 
+	// Operator replaces the load by an operator who tries anything, and a client that writes to all partitions. It
+	// needs a managed cluster, and allows any damage.
+	Operator bool `json:"operator,omitempty"`
+
 	// MachineClocks makes the programs of simtest.Replicated read the clocks of their machines. Without it, they have
 	// clocks that stand still in a pause and that no other fault affects, which is what older schedules rely on.
 	MachineClocks bool `json:"machineClocks,omitempty"`

@@ -119,7 +119,7 @@ func (c *Judge) Event(p *view.Process, m *view.Member, e *env.Event) {
 		c.Events.foundNoDamage(p.Host, e.Group)
 	default: // package checker gets the other events first
 	}
-	c.observe(p, m, e)
+	c.Feed(c.converted(p, m, e))
 	if e.Group != 0 {
 		c.groupEvent(p, e)
 	}
@@ -184,8 +184,8 @@ func (c *Judge) groupEvent(p *view.Process, e *env.Event) {
 	}
 }
 
-// observe passes an event to the oracles of package checker, in their own format.
-func (c *Judge) observe(p *view.Process, m *view.Member, e *env.Event) {
+// converted returns an event in the format of package checker.
+func (c *Judge) converted(p *view.Process, m *view.Member, e *env.Event) checker.Event {
 	out := checker.Event{
 		Node: uint64(p.Host.ID),
 		Kind: checker.EventKind(e.Kind), Role: checker.Role(e.Role), Sum: e.Sum,
@@ -204,7 +204,7 @@ func (c *Judge) observe(p *view.Process, m *view.Member, e *env.Event) {
 		out.Set = c.set
 	}
 	out.Voters, out.Outgoing, out.Learners = replicaIDs(e.Voters), replicaIDs(e.Outgoing), replicaIDs(e.Learners)
-	c.Feed(out)
+	return out
 }
 
 // replicaIDs converts replica ids to numbers. It allocates memory, but events with such lists are
