@@ -179,7 +179,7 @@ func withoutComparisons(t *testing.T) func(env.NodeID, []byte) []byte {
 }
 
 // unrecognized drops the frames of a node on a snapshot to the node that would recognize it, and those with which it
-// would become the leader.
+// would become the leader. It also keeps that node from telling others what it has seen.
 func unrecognized(snapshot, witness env.NodeID) func(env.NodeID, []byte) []byte {
 	return func(from env.NodeID, b []byte) []byte {
 		frame, _ := wire.Decode(b)
@@ -187,7 +187,17 @@ func unrecognized(snapshot, witness env.NodeID) func(env.NodeID, []byte) []byte 
 		if from == snapshot && (frame.To == witness || campaigns) {
 			return b[:1]
 		}
-		return b
+		if from != witness {
+			return b
+		}
+		for _, m := range frame.Messages {
+			if m.Own != nil && m.Own.Kind == wire.ControlNodeStatus {
+				note, _ := announce.Decode(m.Own.Data)
+				note.Progress = nil
+				m.Own.Data = note.Append(nil)
+			}
+		}
+		return wire.AppendFrame(nil, &frame)
 	}
 }
 
