@@ -25,7 +25,8 @@ type origin struct {
 }
 
 const waitsAsCopy = "the data directory is a copy, so the node waits until other nodes confirm " +
-	"that it is no old one; start the other nodes"
+	"that it is no old one; start the other nodes. If they cannot run, and this node has not run since the copy was " +
+	"made, stop it and delete the files journal.peers-0 and journal.peers-1 from the copy"
 
 // Confirmed reports whether other nodes have confirmed that this process does not run on an old copy of its directory.
 // They are enough to meet every majority, and one of them has a disk that the directory knew before this start, if it
@@ -71,13 +72,17 @@ func (n *Node) acceptedByEnough() bool {
 	return meetsMajorities(len(accepted), nodes) || meetsMajorities(voters, len(members.Voters))
 }
 
-// adoptCopyIfAlone is called when the node begins to serve. A copy need not wait if none of its replicas has made
+// adoptCopyIfAlone ends the wait of a copy if the cluster has no other node, or if none of the replicas has made
 // promises to another one, as after TakeOver.
 func (n *Node) adoptCopyIfAlone() {
+	if !n.marks.origin.copied {
+		return
+	}
 	promises := func(p *partition) bool {
 		return p.replica.Fenced() == nil && (!p.serves() || len(p.replica.Membership().Members) > 1)
 	}
-	if n.marks.origin.copied && !slices.ContainsFunc(n.replicated, promises) {
+	alone := len(n.nodes()) == 1 && (n.managed == nil || !promises(n.managed.home))
+	if alone || !slices.ContainsFunc(n.replicated, promises) {
 		n.adoptCopy()
 	}
 }

@@ -95,6 +95,21 @@ func TestMovedDirectoriesServe(t *testing.T) {
 	})
 }
 
+func TestAMovedSingleNodeIsReadyDespiteALogThatDoesNotOpen(t *testing.T) {
+	w, g := placedOn(t, 1, nil, 1)
+	h := w.nodes[0]
+	w.writeSegments(g)
+	h.crash()
+	h.disk.LoseEnd(h.file(t, "groups/2/", ".log"), 10)
+	h.moveFiles()
+	h.start()
+	w.sleep(5 * time.Second)
+	_, why := h.node.Service()
+	if state := h.node.Status(g).State; strings.Contains(why, "is a copy") || state != engine.StateRepairing {
+		t.Errorf("the node says %q, and its replica is %s", why, state)
+	}
+}
+
 func TestOnlyNodesThatKnewTheDirectoryConfirmIt(t *testing.T) {
 	w := newWorld(t, 2, nil)
 	w.formatAndStart()
