@@ -68,7 +68,7 @@ func (n *Node) screenCall(ctx context.Context, from env.NodeID, cluster uint64) 
 		return nil
 	}
 	for {
-		alone, known := false, false
+		var alone, known bool
 		if !n.loop.Call(func() { alone, known = isAlone(n.engine, env.NodeID(n.cfg.Node)) }) {
 			return ErrStopped
 		}

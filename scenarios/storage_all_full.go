@@ -44,7 +44,8 @@ func restartsOfOneNode(s *cluster.Schedule, draw *sim.Rand, from, until int64) (
 		case 0:
 			f = cluster.Fault{AtNs: at, ForNs: f.ForNs, Kind: cluster.Stop, Nodes: node}
 		case 1:
-			f.On, f.Nth = "", 0 // an idle node may not write at all
+			f.On = "" // an idle node may not write at all
+			f.Nth = 0
 		}
 		faults = append(faults, f)
 	}

@@ -36,10 +36,13 @@ func filledDisk() Scenario {
 				at := drawNs(draw, 4*time.Second, 25*time.Second)
 				restarts := restartsOfOneNode(&s, draw, at, at+int64(6*time.Second))
 				first := &restarts[0]
-				first.Kind, first.Mode = cluster.Crash, ""
-				first.On, first.Where, first.Nth = schedule.OnCall, "rename copy of checkpoint", 1
+				*first = cluster.Fault{
+					AtNs: at, ForNs: first.ForNs, Kind: cluster.Crash, Nodes: first.Nodes,
+					On: schedule.OnCall, Where: "rename copy of checkpoint", Nth: 1,
+				}
 				taken := *first
-				taken.Kind, taken.ForNs = cluster.FullDisk, int64(12*time.Second)
+				taken.Kind = cluster.FullDisk
+				taken.ForNs = int64(12 * time.Second)
 				s.Faults = append(append(s.Faults, taken), restarts...)
 			}
 			return s

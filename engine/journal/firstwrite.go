@@ -23,7 +23,8 @@ func (c *copiedRecord) writtenAt(offset int64) writtenRecord {
 	w := writtenRecord{group: c.group, replica: c.rec.replica, hs: c.rec.hs, offset: offset, length: int64(c.length())}
 	w.traceState = !c.sameVote && (c.rec.kind == recordAppend || c.rec.kind == recordRestart)
 	if c.rec.count > 0 {
-		w.first, w.last = c.rec.index, c.rec.last()
+		w.first = c.rec.index
+		w.last = c.rec.last()
 	}
 	return w
 }

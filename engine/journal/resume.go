@@ -65,7 +65,8 @@ func (r *recovery) costsLastSpare(prev position) bool {
 
 // resume makes the journal continue in its newest file, of which it leaves the last heldBack bytes unused.
 func (r *recovery) resume(heldBack int64) error {
-	j, f := r.journal, r.newest().file
+	j := r.journal
+	f := r.newest().file
 	if err := r.freeReleased(position{f.seq, r.tail.end()}); err != nil {
 		return err
 	}
@@ -78,8 +79,10 @@ func (r *recovery) resume(heldBack int64) error {
 			return err
 		}
 	}
-	f.prepared, f.heldBack = r.newest().head.fileBytes, heldBack
-	f.resumes, f.process = true, j.incarnation
+	f.prepared = r.newest().head.fileBytes
+	f.heldBack = heldBack
+	f.resumes = true
+	f.process = j.incarnation
 	if err := r.secureTail(f); err != nil {
 		return err
 	}

@@ -68,8 +68,10 @@ func (j *Journal) startFile(t *env.Task, seq uint64, prev position, copies func(
 		f.firstUse = seq
 	}
 	f.zeroBytes = 0
-	f.prepared, f.heldBack = f.size, j.startBytes()
-	f.resumes, f.process = false, 0
+	f.prepared = f.size
+	f.heldBack = j.startBytes()
+	f.resumes = false
+	f.process = 0
 	spare := f.name
 	name := fileName(j.cfg.Dir, seq)
 	f.seq, f.incarnation = seq, j.env.Entropy.Uint64()

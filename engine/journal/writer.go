@@ -202,7 +202,8 @@ func (j *Journal) write(p plan) {
 // of MaxBatchBytes is left, the limit is the room that is left. If less is left, the limit stays
 // MaxBatchBytes, and the file may become longer than FileBytes.
 func (j *Journal) batchLimit() int64 {
-	most, f := int64(j.cfg.MaxBatchBytes), j.current()
+	most := int64(j.cfg.MaxBatchBytes)
+	f := j.current()
 	if rest := f.prepared - f.heldBack - f.begin - sectorBytes; rest >= most/4 {
 		return min(most, rest)
 	}

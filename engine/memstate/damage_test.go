@@ -74,7 +74,7 @@ func TestNoOlderCheckpointInstead(t *testing.T) {
 	l.checkpoint("older")
 	l.apply(h, 30)
 	// The process ends when the newer checkpoint is durable and the older one still has files.
-	renamed, dead := false, false
+	var renamed, dead bool
 	l.disk.Observe(func(s diskmodel.Step) {
 		renamed = renamed || s.Kind == diskmodel.StepRename
 		if s.Kind == diskmodel.StepSyncDir && renamed && !dead {
