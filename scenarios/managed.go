@@ -90,8 +90,8 @@ func drawReassign(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault
 	}
 	draw.Shuffle(len(nodes), func(i, k int) { nodes[i], nodes[k] = nodes[k], nodes[i] })
 	replicas := s.Replication
-	if draw.Chance(1, 3) { // no fewer than the fault alter-topic may demand in sync
-		replicas += draw.Pick(len(nodes) - replicas + 1)
+	if draw.Chance(1, 3) {
+		replicas = 1 + draw.Pick(len(nodes))
 	}
 	return []cluster.Fault{{
 		AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, 10*time.Second), Kind: cluster.Reassign,

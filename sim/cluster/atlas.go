@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
@@ -14,15 +13,12 @@ import (
 )
 
 // atlas is the fault atlas, a set of rules for damage to disks. They allow no more damage than the
-// protocol tolerates: in every raft group, fewer than half of the replicas may be damaged. If
+// protocol tolerates: in every raft group, fewer than half of the replicas may be damaged, except
+// that one of two may lose its disk. A group may get fewer replicas at any time afterwards. If
 // Schedule.Managed is set, replicas move between machines, so only one machine may be damaged. The
 // rules do not limit crashes, power losses and network faults, because these do not destroy durable
 // data. An unreplicated partition may lose its only copy, but it must report the loss. If
 // Schedule.Beyond is set, the rules do not apply.
-//
-// The rules assume that a partition does not get fewer replicas after the damage. So a schedule
-// must not reassign a partition to one or two nodes while one of these nodes has undetected damage.
-// The metadata group shrinks, too, when an operator takes nodes out of service: see mayLeave.
 type atlas struct {
 	c *Cluster
 
@@ -32,11 +28,11 @@ type atlas struct {
 
 // Allows reports whether a file on a machine's disk may be damaged. An empty name means the whole disk.
 func (at *atlas) Allows(m *world.Machine, name string) bool {
-	return at.c.Schedule.Beyond || at.tolerates(at.c.Hosts[m.ID-1], name)
+	return at.c.Schedule.Beyond || at.tolerates(at.c.Hosts[m.ID-1], name, name == "")
 }
 
-// tolerates is like Allows, but ignores Schedule.Beyond.
-func (at *atlas) tolerates(h *view.Host, name string) bool {
+// tolerates is like Allows, but ignores Schedule.Beyond. If `lost` is set, the node gets an empty disk.
+func (at *atlas) tolerates(h *view.Host, name string, lost bool) bool {
 	c := at.c
 	if c.Schedule.Managed && !h.Damage.Any() && slices.ContainsFunc(c.Hosts, func(o *view.Host) bool { return o.Damage.Any() }) {
 		at.countWithheld()
@@ -49,7 +45,7 @@ func (at *atlas) tolerates(h *view.Host, name string) bool {
 	}
 	for _, g := range c.Groups {
 		if g.Unreplicated == nil && !g.Deleted && (only == 0 || only == g.ID) {
-			if !at.canLose(g, h) {
+			if !at.canLose(g, h) && (!lost || !at.outlived(g, h)) {
 				at.countWithheld()
 				return false
 			}
@@ -99,20 +95,24 @@ func mostStay(g *view.Group, voters []*view.Host, h *view.Host) bool {
 	return !slices.Contains(voters, h) || hurt <= (len(voters)-1)/2
 }
 
-// hidesDamage reports whether the disk has damage that may cost the node its vote in the metadata group.
-func hidesDamage(h *view.Host) bool {
-	return slices.ContainsFunc(h.Disk().Damaged(), func(d diskmodel.Damage) bool {
-		area, id := schedule.AreaOf(d.Name)
-		return area == AreaJournal || id == view.MetadataGroup
-	})
-}
-
-// mayLeave reports whether an operator may take a node out of service. If at most two nodes remain,
-// the metadata group gets a single voter. If the disk of this voter already has damage that was not
-// noticed yet, the group could be lost. So the result is false if a node that may become this voter
-// has such damage.
-func (at *atlas) mayLeave(h *view.Host) bool {
-	return at.c.Schedule.Beyond || !slices.ContainsFunc(at.heirs(h), hidesDamage)
+// outlived reports whether a partition has two voters, and the other one goes on by itself if the host loses its disk.
+// For that, the members must stand still, the other one must know so even after a power loss, and a third node must be
+// able to confirm that it is no old copy.
+func (at *atlas) outlived(g *view.Group, h *view.Host) bool {
+	c := at.c
+	voters := hostsOf(g.Members)
+	if g.IsMetadata || len(voters) != 2 || !slices.Contains(voters, h) || len(at.remaining(nil)) < 3 {
+		return false
+	}
+	if c.Schedule.Managed {
+		s := c.Latest()
+		if s == nil || s.Partition(g.ID) == nil || s.Partition(g.ID).Moving() || c.operator.pending > 0 {
+			return false
+		}
+	}
+	other := g.Members[1-slices.Index(voters, h)]
+	return other.Saved > g.Configured && !g.Joint &&
+		!slices.ContainsFunc(c.Hosts, func(o *view.Host) bool { return o.Damage.Any() })
 }
 
 // mayVoteAlone reports whether the host may soon become the only voter of the metadata group. There
@@ -120,23 +120,24 @@ func (at *atlas) mayLeave(h *view.Host) bool {
 // its place. Until the host is the only voter, Allows uses this function to protect the host
 // from damage. After that, canLose protects the host.
 func (at *atlas) mayVoteAlone(h *view.Host) bool {
-	heirs, voters := at.heirs(nil), at.c.Groups[view.MetadataGroup-1].Members
+	heirs := at.heirs()
+	voters := at.c.Groups[view.MetadataGroup-1].Members
 	stays := len(voters) == 1 && slices.Contains(at.remaining(nil), voters[0].Host)
 	return !stays && slices.Contains(heirs, h)
 }
 
-// heirs returns the nodes that may become the only voter of the metadata group when the host
-// `leaver` is out of service. If more than two nodes remain in service, the group keeps several
+// heirs returns the nodes that may become the only voter of the metadata group.
+// If more than two nodes remain in service, the group keeps several
 // voters, and the result is nil. If no node remains, the result is all nodes that may return to
 // service, because the first one that returns becomes the only voter.
-func (at *atlas) heirs(leaver *view.Host) []*view.Host {
-	switch left := at.remaining(leaver); {
+func (at *atlas) heirs() []*view.Host {
+	switch left := at.remaining(nil); {
 	case len(left) > 2:
 		return nil
 	case len(left) > 0:
 		return left
 	}
-	return slices.DeleteFunc(slices.Clone(at.c.Present()), func(h *view.Host) bool { return h == leaver || h.Leaving })
+	return slices.DeleteFunc(slices.Clone(at.c.Present()), func(h *view.Host) bool { return h.Leaving })
 }
 
 // remaining returns the nodes of a managed cluster that are in service and that no operator is
@@ -155,8 +156,8 @@ func (at *atlas) remaining(leaver *view.Host) []*view.Host {
 
 // mayRetire reports whether an operator may take a node out of service. Lost nodes have to be removed first, because
 // the cluster may still count on them.
-func (at *atlas) mayRetire(h *view.Host) bool {
-	return at.mayLeave(h) && !slices.ContainsFunc(at.c.Present(), func(o *view.Host) bool { return o.LostNs() != 0 })
+func (at *atlas) mayRetire(*view.Host) bool {
+	return !slices.ContainsFunc(at.c.Present(), func(o *view.Host) bool { return o.LostNs() != 0 })
 }
 
 // mayBeLost reports whether a node may be lost for good now. Each group must keep a majority, also while it moves.
@@ -167,7 +168,8 @@ func (at *atlas) mayBeLost(h *view.Host) bool {
 	now := c.Now()
 	gone := func(o *view.Host) bool { return o == h || o.LostNs() == now }
 	s, left := c.newest(), slices.DeleteFunc(slices.Clone(c.Present()), gone)
-	if s == nil || h.Absent() || h.Leaving || h.Foreign() || len(left) < max(c.Schedule.MinISR, 2) || at.mayVoteAlone(h) || !at.mayLeave(h) ||
+	if s == nil || h.Absent() || h.Leaving || h.Foreign() ||
+		len(left) < max(c.Schedule.MinISR, 2) || at.mayVoteAlone(h) ||
 		slices.ContainsFunc(left, func(o *view.Host) bool { return !slices.Contains(at.remaining(h), o) || o.Damage.Any() }) {
 		return false
 	}
@@ -199,7 +201,8 @@ func mostOf(hosts []*view.Host, gone func(*view.Host) bool) bool {
 // detect an old copy. So the host must have no log that it can serve without them, even with Schedule.Beyond.
 func (at *atlas) mayGoBack(h *view.Host) bool {
 	alone := func(g *view.Group) bool { return g.Unreplicated != nil && g.Members[0].Host == h }
-	return !h.Absent() && !h.Blank && !h.Foreign() && h.LostNs() == 0 && !h.Damage.Any() && !slices.ContainsFunc(at.c.Groups, alone) && at.tolerates(h, "")
+	return !h.Absent() && !h.Blank && !h.Foreign() && h.LostNs() == 0 && !h.Damage.Any() &&
+		!slices.ContainsFunc(at.c.Groups, alone) && at.tolerates(h, "", false)
 }
 
 // chooseCore chooses the nodes that are healed when the time for faults is over. Without

@@ -153,16 +153,16 @@ func TestDamageSparesAPartitionThatMoves(t *testing.T) {
 	}
 }
 
-// TestTheOnlyVoterOfTheMetadataIsUndamaged checks that an operator does not take a node out of a
-// cluster of three while another one has damage that it has not found yet, and that no such damage
-// strikes afterwards. The metadata group gets a single voter then, and node 2 is chosen.
+// TestTheOnlyVoterOfTheMetadataIsUndamaged takes a node out of a cluster of three, so that node 2 becomes the only
+// voter of the metadata group. The engine must first find earlier damage on that node, and the atlas allows none
+// afterwards.
 func TestTheOnlyVoterOfTheMetadataIsUndamaged(t *testing.T) {
 	for name, test := range map[string]struct {
 		damageMs        int64
 		damages, spared uint64
 		leaves          int
 	}{
-		"damage, then the node leaves": {100, 1, 0, 0},
+		"damage, then the node leaves": {100, 1, 0, 1},
 		"the node leaves, then damage": {210, 0, 1, 1},
 	} {
 		t.Run(name, func(t *testing.T) {

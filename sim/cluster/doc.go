@@ -99,8 +99,8 @@
 // reused, so the table only grows. The members of a group are those of the newest configuration
 // that any replica has reported. While that configuration is joint, the in-sync set is not judged.
 // Only one machine may be damaged. Replicas move between machines, so with several damaged machines
-// one group could get several damaged replicas. A partition with two replicas needs both. So no
-// damage may strike these replicas, or the machines to which they are moving. The rules cannot
+// one group could get several damaged replicas. One of two replicas may lose its disk, because
+// the other goes on by itself, but not while the partition moves. The rules cannot
 // prevent one case: a topic can be created just after a disk was lost, and get a replica on that
 // disk. If a partition of this topic can never get a leader for this reason, the operator deletes
 // the topic.

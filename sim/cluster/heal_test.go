@@ -174,6 +174,25 @@ func TestTheAtlasSparesAMajority(t *testing.T) {
 	}
 }
 
+func TestOneOfTwoReplicasMayLoseItsDisk(t *testing.T) {
+	for seed := range uint64(shorttest.ChooseLong(4, 40)) {
+		s := lost(false)
+		s.Seed = seed
+		s.Managed = seed%2 == 0
+		s.Partitions = 3
+		s.Replication = 2
+		s.MinISR = 1 + int(seed/2%2)
+		s.HealNs = int64(30 * time.Second)
+		s.Engine.CheckpointBytes = 128
+		s.Workload.ProducesPerMinute = 1800
+		r := run(t, s, Options{})
+		mustPass(t, r)
+		if r.Counters["damages"] != 1 {
+			t.Errorf("seed %d has %d damages", seed, r.Counters["damages"])
+		}
+	}
+}
+
 func TestBeyondTheAtlasTheDisksProveTheLoss(t *testing.T) {
 	r := run(t, lost(true), Options{})
 	mustPass(t, r)
