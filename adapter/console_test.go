@@ -77,7 +77,7 @@ func TestElectionsNeedNoRecovery(t *testing.T) {
 		t.Errorf("two of three copies are left, and the advice is: %s (%s)", p.Do, p.Link)
 	}
 	s.Nodes[2] = NodeStatus{ID: 3}
-	if p := s.problems()[0]; !strings.HasPrefix(p.Do, "start nodes 1 and 3. If the data is permanently lost") {
+	if p := s.problems()[0]; !strings.HasPrefix(p.Do, "start nodes 1 and 3. If a disk is permanently lost") {
 		t.Errorf("one of three copies is left, and the advice is: %s", p.Do)
 	}
 }

@@ -33,7 +33,7 @@ func damageRecord(t *testing.T, data, value string) {
 func TestCommandsNameDamageThatNobodyCanRepair(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	nodes := cluster(t, func(c *adapter.Config) { c.Topics, c.FirstNodes = nil, []uint64{1, 2, 3} })
+	nodes := cluster(t, threeFirstNodes)
 	server := nodes[2].Config.Listen
 	(&operator{t: t, nodes: nodes}).begin()
 	commandWorks(t, "", "topic", "create", "rotten", "--place", "1,2", "--server", server)

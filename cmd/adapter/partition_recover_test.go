@@ -15,7 +15,7 @@ import (
 func TestALostDiskCostsOnlyWhatHadNoOtherCopy(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	nodes := cluster(t, func(c *adapter.Config) { c.Topics, c.FirstNodes = nil, []uint64{1, 2, 3} })
+	nodes := cluster(t, threeFirstNodes)
 	lost := nodes[1]
 	server := nodes[0].Config.Listen
 	(&operator{t: t, nodes: nodes}).begin()

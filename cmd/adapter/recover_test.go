@@ -34,6 +34,12 @@ func commandWorks(t *testing.T, stdin string, args ...string) string {
 	return out
 }
 
+// threeFirstNodes makes a cluster a managed one.
+func threeFirstNodes(c *adapter.Config) {
+	c.Topics = nil
+	c.FirstNodes = []uint64{1, 2, 3}
+}
+
 // TestTheLastOfThreeNodesIsRecovered checks "adapter recover" after two of three nodes were
 // permanently lost. The remaining node must continue alone once the user has accepted the
 // possible loss. A lost node that returns must stop, and a new node must be able to take over
@@ -41,7 +47,7 @@ func commandWorks(t *testing.T, stdin string, args ...string) string {
 func TestTheLastOfThreeNodesIsRecovered(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	nodes := cluster(t, func(c *adapter.Config) { c.Topics, c.FirstNodes = nil, []uint64{1, 2, 3} })
+	nodes := cluster(t, threeFirstNodes)
 	last, server := nodes[0], nodes[0].Config.Listen
 	o := &operator{t: t, nodes: nodes}
 	o.begin()
