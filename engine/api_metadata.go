@@ -91,7 +91,8 @@ func (m *managed) describe(r *MetadataResponse, topics []string) {
 	add := func(t *metadata.Topic) {
 		for p := range s.Partitions(t) {
 			status := m.n.status(specOf(s, p))
-			status.Replicas, status.Leaving = p.Replicas(), p.Leaving()
+			status.Replicas = p.Replicas()
+			status.Leaving = p.Leaving()
 			r.Partitions = append(r.Partitions, status)
 		}
 	}

@@ -353,7 +353,8 @@ func TestARecoveryRaisesTheEpochOfASingleReplica(t *testing.T) {
 	}
 }
 
-// TestARecoveryRaisesTheEpochsOfASingleNode checks a directory that needs no other node at all. It may be a backup, too.
+// TestARecoveryRaisesTheEpochsOfASingleNode checks a directory that needs no other node at all. It may be a backup,
+// too.
 func TestARecoveryRaisesTheEpochsOfASingleNode(t *testing.T) {
 	w := newManaged(t, 1, nil)
 	w.formatAndStart()

@@ -225,7 +225,8 @@ func (s *State) settingOf(t *Topic, info *Info) Described {
 		// Tools copy only a topic's own settings, and the copy gets Kafka's default. So any other value is the
 		// topic's own, also if it is the cluster's default.
 		if !has {
-			value, has = s.Default(RetentionMs).Value, true
+			value = s.Default(RetentionMs).Value
+			has = true
 		}
 		d.Standard = Setting{RetentionMs, KafkasRetentionMs}.Text()
 	}

@@ -150,7 +150,8 @@ func TestWhatWasGivenIsDescribed(t *testing.T) {
 				for _, d := range s.Describe(s.Topic("t")) {
 					value, own := want[d.Name]
 					if !own && d.Name == "retention.ms" {
-						value, own = "-1", true
+						value = "-1"
+						own = true
 					}
 					if d.Own != own || own && d.Value != value || !own && d.Value != d.Standard {
 						t.Fatalf("%s is %q (own: %v), want %q (own: %v)", d.Name, d.Value, d.Own, value, own)

@@ -91,7 +91,8 @@ func (l *Log) persist(t *env.Task, c checkpoint, segments []*segment, trimmed in
 	if err := l.saveIndexes(t, c); err != nil {
 		return nil, err
 	}
-	old, made := l.durable.id, l.filesMade
+	old := l.durable.id
+	made := l.filesMade
 	if full, failed := l.commit(t, c); full != nil || failed != nil {
 		return full, failed
 	}

@@ -137,7 +137,8 @@ func (e exports) mentionedIn(text string) (all []mention) {
 func TestThePageListsThePackagesOfTheDocs(t *testing.T) {
 	const page = "docs/reference/packages.md"
 	root := today(t)
-	texts, exported := examplesOf(t, root), exportsOf(t, root)
+	texts := examplesOf(t, root)
+	exported := exportsOf(t, root)
 	usedBy := map[string]string{}
 	for _, name := range filesOf(t, root, userPage) {
 		texts[name] = read(t, root, name)

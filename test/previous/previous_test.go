@@ -30,7 +30,8 @@ func TestMain(m *testing.M) { simulated.Main(m) }
 func TestPreviousRelease(t *testing.T) {
 	shorttest.OnlyByName(t, "it builds the previous release, which needs the whole git history")
 	dir := strings.TrimSpace(output(t, exec.Command("../../scripts/released.sh")))
-	release, releasedSim := filepath.Join(dir, "src"), filepath.Join(dir, "bin", "sim")
+	release := filepath.Join(dir, "src")
+	releasedSim := filepath.Join(dir, "bin", "sim")
 
 	t.Run("programs", func(t *testing.T) {
 		p := copyPrograms(t, release)

@@ -153,7 +153,8 @@ func (p *programs) removedNamesAreNoticed(t *testing.T) {
 		{file: "node.go", before: ") ", name: "WaitUntil", usedBy: "docs/replicate/reading.md"},
 		{file: "backup.go", before: "func ", name: "Restore", usedBy: "docs/replicate/recovery.md"},
 	}
-	dir, replaced := t.TempDir(), map[string]string{}
+	dir := t.TempDir()
+	replaced := map[string]string{}
 	for _, r := range removals {
 		text := strings.Replace(read(t, today(t), r.file), r.before+r.name, r.before+"Former"+r.name, 1)
 		replaced[filepath.Join(today(t), r.file)] = write(t, dir, r.file, text)

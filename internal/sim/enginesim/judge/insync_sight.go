@@ -90,7 +90,8 @@ func isLearner(r *view.Replica) bool {
 // waitsForRoom reports whether a full disk has kept a running node from opening a replica. Such a replica answers no
 // leader, whatever it has on its disk.
 func (c *InSync) waitsForRoom(r *view.Replica) bool {
-	m, h := r.Current(), r.Host
+	m := r.Current()
+	h := r.Host
 	hindered := h.Short() || h.ShortageEnd() != 0 || h.Damage.LastsAnywhere()
 	return m != nil && !m.Recovered && hindered && h.RefusedRoom() &&
 		c.found.Allows(checker.ISRAccuracy, replicaUnopened, r.Host.RoomyNs(), 0)
