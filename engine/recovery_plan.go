@@ -47,7 +47,7 @@ func PlanRecovery(reports []Report) (plan RecoveryPlan) {
 	}
 	for _, p := range s.partitions {
 		r, stranded := s.recoveryOf(p.Group)
-		if stranded || (!s.busy[p.Group] && s.copies[p.Group] == nil && !slices.ContainsFunc(p.Replicas, s.has)) {
+		if stranded || (!s.busy[p.Group] && s.copies[p.Group] == nil && !slices.ContainsFunc(p.Targets(), s.has)) {
 			r.Group = p.Group
 			r.Topic = p.Topic
 			r.Partition = p.Partition
@@ -121,6 +121,16 @@ func (s *survey) answers(node env.NodeID) bool {
 	return slices.ContainsFunc(s.reports, func(r Report) bool { return r.Node == node && r.Answers })
 }
 
+// anyUnaware reports whether one of the nodes answers, but has not heard of a partition yet. It may still create its
+// first replica, and must not find that the partition has gone on without it.
+func (s *survey) anyUnaware(nodes []env.NodeID, g env.GroupID) bool {
+	isIt := func(p PartitionStatus) bool { return p.Group == g }
+	_, partition := s.epochs[g]
+	return partition && slices.ContainsFunc(s.reports, func(r Report) bool {
+		return r.Answers && slices.Contains(nodes, r.Node) && !slices.ContainsFunc(r.Metadata.Partitions, isIt)
+	})
+}
+
 // recoveryOf returns the plan for a group, and whether the group cannot elect a leader with the nodes that answer.
 func (s *survey) recoveryOf(g env.GroupID) (r Recovery, stranded bool) {
 	copies := s.copies[g]
@@ -132,7 +142,7 @@ func (s *survey) recoveryOf(g env.GroupID) (r Recovery, stranded bool) {
 	}
 	for i := range copies {
 		c := &copies[i]
-		if c.canBeElected(copies) || slices.ContainsFunc(c.Targets, creates) {
+		if c.canBeElected(copies) || slices.ContainsFunc(c.Targets, creates) || s.anyUnaware(c.Others, g) {
 			return Recovery{}, false
 		}
 		for _, node := range c.Others {
@@ -144,9 +154,10 @@ func (s *survey) recoveryOf(g env.GroupID) (r Recovery, stranded bool) {
 		r.Index = max(r.Index, c.Last)
 	}
 	slices.Sort(r.Awaits)
-	// Of two equal logs, that with a vote has kept all its files in use.
+	// Of two equal logs, that in use has kept all its files. And a voter may still go on by itself, which it must not
+	// do while the partition is recovered on another node.
 	r.Copy = slices.MaxFunc(copies, func(a, b Copy) int {
-		return cmp.Or(a.compareLog(&b), cmp.Compare(min(a.Replica, 1), min(b.Replica, 1)))
+		return cmp.Or(a.compareLog(&b), cmp.Compare(a.standing(), b.standing()))
 	})
 	return r, true
 }
@@ -154,6 +165,14 @@ func (s *survey) recoveryOf(g env.GroupID) (r Recovery, stranded bool) {
 // compareLog compares the ends of two logs as an election does (Raft, section 5.4.1).
 func (c *Copy) compareLog(other *Copy) int {
 	return cmp.Or(cmp.Compare(c.LastTerm, other.LastTerm), cmp.Compare(c.Last, other.Last))
+}
+
+// standing is 2 for a voter, 1 for another replica that serves, and 0 for a copy that has lost its replica.
+func (c *Copy) standing() int {
+	if self, member := c.Members.Member(c.Replica); member && !self.Learner {
+		return 2
+	}
+	return int(min(c.Replica, 1))
 }
 
 // canBeElected reports whether the copies have enough votes for c.

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"math"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/membership"
 )
@@ -51,6 +53,12 @@ func (n *Node) Copies() (busy []env.GroupID, copies []Copy) {
 			copies = append(copies, c)
 		} else if !p.ended {
 			busy = append(busy, p.spec.Group)
+		}
+	}
+	if m := n.managed; m != nil && m.state != nil {
+		place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
+		for _, g := range control.Next(m.state, place, m.hosted(), math.MaxInt).Begin {
+			busy = append(busy, g.Group) // the node is about to create its replica
 		}
 	}
 	return busy, copies
