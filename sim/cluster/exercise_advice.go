@@ -18,8 +18,12 @@ func (x *exercise) tend() {
 	x.tendNodes()
 	plan := x.plan()
 	x.tendMetadata(&plan)
-	for _, r := range plan.Partitions {
-		x.recoverPartition(&r)
+	for _, listed := range plan.Partitions {
+		for _, r := range x.plan().Partitions { // the command makes a plan of its own
+			if r.Group == listed.Group {
+				x.recoverPartition(&r)
+			}
+		}
 	}
 }
 

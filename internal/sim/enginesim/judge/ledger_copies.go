@@ -105,6 +105,7 @@ func (c *Ledger) Follow(s *metadata.State) {
 			}
 			if p.Moving() {
 				b.changedNs = c.Now()
+				b.Survives = false // a change of members may have begun, which nobody can apply
 			}
 		}
 	}
