@@ -263,3 +263,35 @@ func TestANewQuestionJoinsAVerification(t *testing.T) {
 		t.Errorf("the pass has ended after %d questions", sent)
 	}
 }
+
+// TestDamagedPartitionsHoldUpNoOtherMove moves more damaged partitions to a node than it fetches snapshots at a time.
+func TestDamagedPartitionsHoldUpNoOtherMove(t *testing.T) {
+	w, healthy := placedOn(t, 3, smallFiles, 1)
+	h := w.nodes[0]
+	w.administer(metadata.CreateTopic{Name: "damaged", Placement: [][]env.NodeID{{1}, {1}, {1}}})
+	for number := range int32(3) {
+		w.produce("damaged", number, "record")
+	}
+	var moves []metadata.Move
+	for g := healthy; g <= healthy+3; g++ {
+		w.writeSegments(g)
+		moves = append(moves, metadata.Move{Group: g, Nodes: []env.NodeID{1, 4}})
+	}
+	for _, one := range w.nodes {
+		one.crash()
+	}
+	if _, err := h.takeOver(nil); err != nil { // from now on, a new replica needs a snapshot
+		t.Fatal(err)
+	}
+	for _, m := range moves[1:] {
+		h.disk.Rot(h.file(t, fmt.Sprintf("groups/%d/", m.Group), ".log"), 65, 5)
+	}
+	h.start()
+	w.until(func() bool { return h.node.Ready() }, "start")
+	w.join()
+	w.active(2)
+	w.administer(metadata.Reassign{Moves: moves[1:]})
+	w.sleep(5 * time.Second)
+	w.administer(metadata.Reassign{Moves: moves[:1]})
+	w.inSyncOn(healthy, 2)
+}

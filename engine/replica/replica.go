@@ -61,6 +61,8 @@ type Replica struct {
 	notices     commitNotices
 	install     install // snapshot that this replica gets from the leader
 
+	unobtainable unobtainable
+
 	campaign   campaigning
 	elections  electionPace
 	yieldAt    time.Duration // time from which yieldIfDiskStalls may act again

@@ -92,6 +92,7 @@ func (r *Replica) handleSnapshot(from env.NodeID, m *raftpb.Message) {
 		in.message, in.from, in.leader = m, from, env.ReplicaID(m.GetFrom())
 	case in.phase != noSnapshot && in.message != nil && m.GetTerm() == in.message.GetTerm() && ref.Index < in.ref.Index:
 		// This message is late and is ignored: the same leader has already sent a newer snapshot.
+	case r.unobtainable.pauses(m.GetTerm(), r.now()): // the leader repeats its offer
 	default:
 		r.stage(from, m, ref)
 	}
@@ -124,6 +125,7 @@ func (r *Replica) filesStaged(files *Staged, err error) {
 			files.Discard()
 		}
 	}
+	r.unobtainable.note(err, in.message.GetTerm(), r.now())
 	if err != nil {
 		r.trace(env.Event{Kind: env.EventSnapshotFailed, Index: in.ref.Index, Text: err.Error(), Cause: err})
 		r.sendStatus(codeOf(err))
