@@ -154,12 +154,25 @@ func (s *survey) recoveryOf(g env.GroupID) (r Recovery, stranded bool) {
 		r.Index = max(r.Index, c.Last)
 	}
 	slices.Sort(r.Awaits)
-	// Of two equal logs, that in use has kept all its files. And a voter may still go on by itself, which it must not
-	// do while the partition is recovered on another node.
-	r.Copy = slices.MaxFunc(copies, func(a, b Copy) int {
+	r.Copy = bestCopy(copies)
+	return r, true
+}
+
+// bestCopy returns the copy with the newest log. Of two equal logs, that in use has kept all its files. But one of two
+// voters comes before a learner that knows no later members: the further entries of the learner are not known to be
+// committed, and the voter may still go on by itself, which it must not do beside a recovery on another node.
+func bestCopy(copies []Copy) Copy {
+	best := slices.MaxFunc(copies, func(a, b Copy) int {
 		return cmp.Or(a.compareLog(&b), cmp.Compare(a.standing(), b.standing()))
 	})
-	return r, true
+	survivor := slices.IndexFunc(copies, func(c Copy) bool {
+		return c.standing() == 2 && c.Members.Index >= best.Members.Index &&
+			len(c.Members.ConfState().GetVoters()) <= 2
+	})
+	if best.standing() == 1 && survivor >= 0 {
+		return copies[survivor]
+	}
+	return best
 }
 
 // compareLog compares the ends of two logs as an election does (Raft, section 5.4.1).

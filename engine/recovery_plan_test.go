@@ -46,3 +46,23 @@ func TestThePlanPrefersAVoterToALearner(t *testing.T) {
 		t.Errorf("the plan is %+v", plan)
 	}
 }
+
+// TestOneOfTwoVotersIsRecoveredBeforeALearner gives the learner a longer log, and also later members.
+func TestOneOfTwoVotersIsRecoveredBeforeALearner(t *testing.T) {
+	members := membership.State{Index: 5, Next: 4, Members: []membership.Member{
+		{ID: 1, Node: 1}, {ID: 2, Node: 2}, {ID: 3, Node: 3, Learner: true},
+	}}
+	for learnersIndex, want := range map[uint64]env.NodeID{5: 1, 8: 3} {
+		voter := engine.Copy{Group: 1, Node: 1, Replica: 1, Members: members, LastTerm: 1, Last: 7}
+		learner := engine.Copy{Group: 1, Node: 3, Replica: 3, Members: members, LastTerm: 1, Last: 9}
+		learner.Members.Index = learnersIndex
+		known := engine.MetadataResponse{Partitions: []engine.PartitionStatus{{Topic: "t", Group: 1}}}
+		plan := engine.PlanRecovery([]engine.Report{
+			{Node: 1, Answers: true, Metadata: known, Copies: []engine.Copy{voter}},
+			{Node: 3, Answers: true, Metadata: known, Copies: []engine.Copy{learner}},
+		})
+		if len(plan.Partitions) != 1 || plan.Partitions[0].Copy.Node != want {
+			t.Errorf("with the learner's members of entry %d, the plan is %+v", learnersIndex, plan)
+		}
+	}
+}

@@ -147,7 +147,8 @@ func metadataResponse(r *clientpb.MetadataResponse) engine.MetadataResponse {
 			Topic: p.GetTopic(), Partition: p.GetPartition(), Group: env.GroupID(p.GetGroup()),
 			Err: engine.Code(p.GetErr()), Leader: env.NodeID(p.GetLeader()), LeaderEpoch: p.GetLeaderEpoch(),
 			Replicas: convert[env.NodeID](p.GetReplicas()), ISR: convert[env.NodeID](p.GetIsr()),
-			MinISR: int(p.GetMinIsr()), HighWatermark: p.GetHighWatermark(), LogStart: p.GetLogStart(),
+			Leaving: convert[env.NodeID](p.GetLeaving()),
+			MinISR:  int(p.GetMinIsr()), HighWatermark: p.GetHighWatermark(), LogStart: p.GetLogStart(),
 			Applied: p.GetApplied(), Fenced: p.GetFenced(), Stack: p.GetStack(), MoveWaits: p.GetMoveWaits(),
 			Replica: env.ReplicaID(p.GetReplica()), State: engine.State(p.GetState()), Learner: p.GetLearner(),
 			Damaged:  damaged(p.GetDamaged()),
@@ -166,7 +167,7 @@ func metadataResponseToProto(m *engine.MetadataResponse) *clientpb.MetadataRespo
 		r.Partitions = append(r.Partitions, &clientpb.Partition{
 			Topic: p.Topic, Partition: p.Partition, Group: uint64(p.Group),
 			Err: int32(p.Err), Leader: uint64(p.Leader), LeaderEpoch: p.LeaderEpoch,
-			Replicas: convert[uint64](p.Replicas), Isr: convert[uint64](p.ISR),
+			Replicas: convert[uint64](p.Replicas), Isr: convert[uint64](p.ISR), Leaving: convert[uint64](p.Leaving),
 			MinIsr: size(p.MinISR), HighWatermark: p.HighWatermark, LogStart: p.LogStart,
 			Applied: p.Applied, Fenced: p.Fenced, Stack: p.Stack, MoveWaits: p.MoveWaits,
 			Replica: uint64(p.Replica), State: string(p.State), Learner: p.Learner, Damaged: damagedToProto(p.Damaged),

@@ -830,7 +830,9 @@ type Partition struct {
 	// If that snapshot waits for room on the disk: how much more it needs; 1: not known.
 	SnapshotLacksBytes int64 `protobuf:"varint,21,opt,name=snapshot_lacks_bytes,json=snapshotLacksBytes,proto3" json:"snapshot_lacks_bytes,omitempty"`
 	// From the leader: why a move cannot remove the old replicas yet.
-	MoveWaits     string `protobuf:"bytes,22,opt,name=move_waits,json=moveWaits,proto3" json:"move_waits,omitempty"`
+	MoveWaits string `protobuf:"bytes,22,opt,name=move_waits,json=moveWaits,proto3" json:"move_waits,omitempty"`
+	// The nodes among the replicas from which the partition moves away.
+	Leaving       []uint64 `protobuf:"varint,23,rep,packed,name=leaving,proto3" json:"leaving,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1017,6 +1019,13 @@ func (x *Partition) GetMoveWaits() string {
 		return x.MoveWaits
 	}
 	return ""
+}
+
+func (x *Partition) GetLeaving() []uint64 {
+	if x != nil {
+		return x.Leaving
+	}
+	return nil
 }
 
 type DamagedRange struct {
@@ -2765,7 +2774,7 @@ const file_proto_client_proto_rawDesc = "" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
-	"\x04rack\x18\x03 \x01(\tR\x04rack\"\xae\x05\n" +
+	"\x04rack\x18\x03 \x01(\tR\x04rack\"\xc8\x05\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
@@ -2790,7 +2799,8 @@ const file_proto_client_proto_rawDesc = "" +
 	"\x14snapshot_total_bytes\x18\x14 \x01(\x03R\x12snapshotTotalBytes\x120\n" +
 	"\x14snapshot_lacks_bytes\x18\x15 \x01(\x03R\x12snapshotLacksBytes\x12\x1d\n" +
 	"\n" +
-	"move_waits\x18\x16 \x01(\tR\tmoveWaits\"T\n" +
+	"move_waits\x18\x16 \x01(\tR\tmoveWaits\x12\x18\n" +
+	"\aleaving\x18\x17 \x03(\x04R\aleaving\"T\n" +
 	"\fDamagedRange\x12\x12\n" +
 	"\x04base\x18\x01 \x01(\x03R\x04base\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\x03R\x03end\x12\x1e\n" +
