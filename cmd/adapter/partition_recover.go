@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -62,10 +63,12 @@ func lossOf(r *adapter.PartitionRecovery) string {
 		return begin + ", which is not sure to have any record.\n" +
 			"All records may be lost, and new ones reuse their offsets."
 	}
-	text := fmt.Sprintf("%s, whose copy has the offsets %d to %d.\n", begin, r.LogStart, r.LogEnd-1)
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s, whose copy has the offsets %d to %d.\n", begin, r.LogStart, r.LogEnd-1)
 	for _, d := range r.Damaged {
-		text += fmt.Sprintf("Among the offsets %d to %d, records are damaged. Unless another copy has them, "+
+		fmt.Fprintf(&text, "Among the offsets %d to %d, records are damaged. Unless another copy has them, "+
 			"they are lost, and no new replica can be made until they are deleted.\n", d.Base, d.End-1)
 	}
-	return text + fmt.Sprintf("Records from offset %d on may be lost, and new ones reuse their offsets.", r.LogEnd)
+	fmt.Fprintf(&text, "Records from offset %d on may be lost, and new ones reuse their offsets.", r.LogEnd)
+	return text.String()
 }

@@ -71,7 +71,7 @@ func (x *exercise) administer(c metadata.Command) bool {
 		if to == nil || (try == 0 && x.rarely()) {
 			to = oneOf(x.draw, x.members()...)
 		}
-		answered := false
+		var answered bool
 		r, answered = ask(x, to, func(n *engine.Node, done func(engine.AdminResponse)) {
 			n.Administer(c, operatorPatience, done)
 		})
@@ -209,8 +209,8 @@ func (x *exercise) reshapeTopic() {
 // keepDamaged is the worst of luck: it moves a partition to just a node whose copy is damaged.
 func (x *exercise) keepDamaged() {
 	for _, s := range some(x.draw, x.members(), len(x.sites)) {
-		for _, d := range some(x.draw, s.Disk().Damaged(), 1) {
-			_, group := schedule.AreaOf(d.Name)
+		if damage := some(x.draw, s.Disk().Damaged(), 1); len(damage) > 0 {
+			_, group := schedule.AreaOf(damage[0].Name)
 			if group == 0 {
 				_, p := x.partition()
 				group = p.Group

@@ -10,8 +10,9 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
-// TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader has a state with two copies, of which one is lost. Nobody can grant
-// the node a new copy, so it serves no request. The cluster's metadata still works.
+// TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader has a state with two copies, of which one is lost. The other node
+// restarts meanwhile, so nobody can confirm its copy, and it does not go on by itself. Nobody can grant the first node
+// a new copy then, so it serves no request. The cluster's metadata still works.
 func TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
@@ -39,6 +40,10 @@ func TestANodeWithAnEmptyDiskIsNotReadyWithoutALeader(t *testing.T) {
 	if err := nodes[lost].Stop(limited(t)); err != nil {
 		t.Fatal(err)
 	}
+	if err := nodes[1-lost].Stop(limited(t)); err != nil {
+		t.Fatal(err)
+	}
+	startAs(t, configs[1-lost], newSum)
 	configs[lost].Dir = t.TempDir()
 	startAs(t, configs[lost], newSum)
 	answer := ""

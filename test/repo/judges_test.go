@@ -25,6 +25,7 @@ var onlyRead = map[string]string{
 	"view.Entries": "Appended CaughtUpAt",
 	"view.Member":  "HandsOverNow",
 	"view.Places":  "Of", "sim.Rand": "Below Uint64", "wire.Viewer": "Decode", // an oracle has its own
+	"record.Builder": "Add Build", // likewise
 
 	"schedule.Schedule": "ForgetsProducers", "schedule.Engine": "ForgetsProducers", "schedule.WorkloadSpec": "Compacted",
 	"env.Event": "CheckpointIndex MinISR Offsets Records", "record.Header": "NextOffset", "wire.Control": "IsIncarnationReminder Promise", "kafka.Response": "RecordBytes",
