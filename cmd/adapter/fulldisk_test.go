@@ -61,9 +61,9 @@ func smallDisk(t *testing.T, kind string, size int64) string {
 	return dir
 }
 
-// TestEndToEndADiskWithoutRoomForAJournal checks a new node whose disk has no room for the first
-// journal file. The status must report this, and the node must start to serve as soon as there is
-// room.
+// TestEndToEndADiskWithoutRoomForAJournal checks a new node whose disk has no room for a
+// journal file. It must start all the same and report the full disk, and must accept records as soon
+// as there is room.
 func TestEndToEndADiskWithoutRoomForAJournal(t *testing.T) {
 	onlyLive(t)
 	small, probed := smallDisk(t, "tmpfs", 3), livetest.Address(t)
@@ -72,10 +72,10 @@ func TestEndToEndADiskWithoutRoomForAJournal(t *testing.T) {
 			c.Data, c.Admin = filepath.Join(small, "data"), probed
 		}
 	})
-	awaitStatus(t, nodes[0].Config.Listen, "short of room", func(s *adapter.Status) bool {
-		return strings.Contains(s.Nodes[1].ShortOf, "no room for the files that the node needs to start")
+	awaitStatus(t, nodes[0].Config.Listen, "started on a full disk", func(s *adapter.Status) bool {
+		return s.Nodes[1].Ready && s.Nodes[1].Full && s.Nodes[1].ShortOf == ""
 	})
-	awaitReadyz(t, probed, "the disk has no room")
+	awaitReadyz(t, probed, "the disk is full")
 	if out, err := exec.Command("mount", "-o", "remount,size=200m", small).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
