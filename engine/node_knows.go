@@ -43,12 +43,21 @@ func (n *Node) leadsForClients() bool {
 	return slices.ContainsFunc(n.replicated, leads) || slices.ContainsFunc(n.unreplicated, leads)
 }
 
-// knowsAddresses reports whether all nodes that are not offline have announced themselves.
+// knowsAddresses reports whether all nodes that have ever run, and are not offline, have announced themselves.
 func (n *Node) knowsAddresses(now time.Duration) bool {
 	return !slices.ContainsFunc(n.nodes(), func(other NodeInfo) bool {
 		return other.ID != n.cfg.Node && n.peers.Note(other.ID) == nil && n.peers.Relayed(other.ID, now) == nil &&
-			!n.peers.JudgedOffline(other.ID, now) && (n.peers.WasHeard(other.ID) || n.takesPart(other.ID))
+			!n.peers.JudgedOffline(other.ID, now) && (n.peers.WasHeard(other.ID) || n.mayHaveRun(other.ID))
 	})
+}
+
+// mayHaveRun reports whether a node may have replicas. In a managed cluster, it must have registered its disk for that.
+func (n *Node) mayHaveRun(node env.NodeID) bool {
+	if n.managed == nil || n.managed.state == nil {
+		return true
+	}
+	registered, _ := n.managed.state.Node(node)
+	return registered.Disk != 0
 }
 
 // knowsLeaders reports whether this node knows the leader of each partition whose nodes all work.

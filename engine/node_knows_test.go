@@ -295,3 +295,19 @@ func TestANewControllerIsNotOffline(t *testing.T) {
 		t.Errorf("node %d is down, and node %d reports %v as offline", old.id, w.leader().id, offline)
 	}
 }
+
+func TestClientsDoNotWaitForAFirstNodeThatHasNeverRun(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	for _, h := range w.nodes {
+		if err := h.format(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.nodes[0].start()
+	w.nodes[1].start()
+	controller := w.leader()
+	w.sleep(500 * time.Millisecond)
+	if !controller.node.KnowsCluster() {
+		t.Error("the controller does not serve clients yet")
+	}
+}
