@@ -177,6 +177,7 @@ func TestRequestsAndAnswersAreCarriedWhole(t *testing.T) {
 			Partitions: []engine.PartitionStatus{{
 				Topic: "t", Partition: 1, Group: 7, Err: engine.KafkaStorageError, Leader: 2, LeaderEpoch: 4,
 				Replicas: []env.NodeID{1, 2}, ISR: []env.NodeID{2}, MinISR: 1, HighWatermark: -1, LogStart: -1, Applied: 12, Fenced: "rot", Stack: "kv.go:1  kv.Apply",
+				Leaving: []env.NodeID{1},
 				Replica: 1 << 40, State: engine.StateAsking, Learner: true, Damaged: []engine.DamagedRange{{Base: 3, End: 9, Everywhere: true}, {Base: 20, End: 21}},
 			}},
 		},
