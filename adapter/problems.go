@@ -28,7 +28,7 @@ const (
 // problems returns all problems of the cluster, the severe ones first. The tables of "adapter status" show
 // some of them by themselves; Sections describes the others in the same words.
 func (s *Status) problems() []problem {
-	outages := append(s.strandedProblems(), s.outages()...)
+	outages := append(s.outages(), s.strandedProblems()...)
 	all := slices.Concat(s.differenceProblems(), s.servingProblems(), outages, s.diskProblems(), s.roomProblems(), s.silentNodes(len(outages) == 0), s.replicaProblems(), s.hangingProblems(), s.serviceProblems(), s.nodeProblems(), s.panics())
 	for _, d := range s.Differences {
 		if d.Key == stateRules {
