@@ -18,12 +18,13 @@ type unobtainable struct {
 // attemptsInARow is how often a replica tries without a pause. A source may also fail for a moment.
 const attemptsInARow = 3
 
-// note records the result of an attempt.
+// note records the result of an attempt. If a file is only gone, a newer snapshot will do without it. But other new
+// replicas also say that of a file that is damaged at the leader.
 func (u *unobtainable) note(err error, term uint64, now time.Duration) {
 	if err == nil || term != u.term {
 		*u = unobtainable{term: term}
 	}
-	if errors.Is(err, ship.ErrSources) && !errors.Is(err, ship.ErrGone) {
+	if errors.Is(err, ship.ErrDamaged) || (errors.Is(err, ship.ErrSources) && !errors.Is(err, ship.ErrGone)) {
 		u.failures++
 		u.until = now + statusEvery
 	}

@@ -75,7 +75,7 @@ func (x *transfer) readFrom(node env.NodeID) func(*env.Task, int64, int) ([]byte
 			if err != nil {
 				if errors.Is(err, ErrGone) {
 					most = piece.Bytes - 1
-				} else if !errors.Is(err, errDamaged) {
+				} else if !errors.Is(err, ErrDamaged) {
 					gone = err
 				}
 				return nil, err

@@ -65,7 +65,7 @@
 // whole file, that node gets a damage report (Port.Suspect) and is not asked for the file again.
 // The transfer fails with ErrSources when no node is left, or when all nodes were tried three times
 // without success. Once a node has answered that it cannot deliver the file, the transfer tries
-// each remaining node only once.
+// each remaining node only once. After a timeout, a repair gives up the nodes that have left the group.
 //
 // If every copy of a file is damaged, Repair puts the file together from their good parts. It fetches these
 // parts with the same messages. Only the state machine can tell which parts are good (Assembler).

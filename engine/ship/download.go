@@ -271,6 +271,7 @@ func (d *download) expire() {
 		source := d.sources[d.current]
 		d.miss(fmt.Errorf("node %d does not answer", source))
 		d.leaveIfSilent(source, late.at)
+		d.dropFormerMembers()
 	}
 	d.requestDue()
 }
@@ -325,7 +326,7 @@ func (d *download) answer(from env.NodeID, o *wire.Control) bool {
 		d.drop(from, fmt.Errorf("node %d: %w", from, ErrGone))
 	case o.Code == wire.Damaged:
 		d.holds(from)
-		d.drop(from, fmt.Errorf("node %d: %w", from, errDamaged))
+		d.drop(from, fmt.Errorf("node %d: %w", from, ErrDamaged))
 	default:
 		d.drop(from, fmt.Errorf("node %d: %s", from, o.Code))
 	}
@@ -428,7 +429,7 @@ func (d *download) restart() error {
 	d.pieces, d.next = nil, 0
 	if bad := d.servedBy; !d.mixed && bad != 0 {
 		d.s.port.Send(bad, wire.Message{Group: d.group, Own: wire.DamageReport(d.file.Name, d.file.Bytes, d.file.Sum)})
-		d.drop(bad, fmt.Errorf("node %d: its copy is damaged", bad))
+		d.drop(bad, fmt.Errorf("node %d: its copy is %w", bad, ErrDamaged))
 	}
 	d.servedBy, d.mixed = 0, false
 	return d.err

@@ -69,6 +69,21 @@ func (d *download) leaveIfSilent(source env.NodeID, asked time.Duration) {
 	}
 }
 
+// dropFormerMembers ends a repair's wait for nodes that have left the group since it began. A lost node is usually
+// removed so that its partitions can be recovered, and the recovery waits for the repair. A snapshot keeps its sources,
+// because a new replica may not know the node that offers it.
+func (d *download) dropFormerMembers() {
+	if d.x.at.only == "" {
+		return
+	}
+	members := d.s.port.Nodes(d.group)
+	for _, node := range d.sources {
+		if d.err == nil && !slices.Contains(members, node) {
+			d.drop(node, fmt.Errorf("node %d has left the group", node))
+		}
+	}
+}
+
 // prefer switches to a node that has just sent a message and is therefore up. The current source
 // may be down, and the download would otherwise wait for its timeouts.
 func (d *download) prefer(node env.NodeID) {

@@ -22,8 +22,10 @@ var (
 	ErrSources = errors.New("ship: no node can provide the file")
 	// ErrGone means that at least one node has answered that it does not have the file, or has only
 	// a part of it. An error that matches ErrGone also matches ErrSources.
-	ErrGone    = errors.New("gone")
-	errDamaged = errors.New("damaged") // the node cannot read a piece of its copy
+	ErrGone = errors.New("gone")
+	// ErrDamaged means that at least one node has the file, but cannot read it or has sent a damaged copy. An error
+	// that matches ErrDamaged also matches ErrSources.
+	ErrDamaged = errors.New("damaged")
 	// ErrDisk means that this node's own disk has failed, so the node must stop.
 	ErrDisk = errors.New("ship: the disk failed")
 )

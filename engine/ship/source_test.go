@@ -123,6 +123,31 @@ func TestAHurriedSnapshotSoonGivesUpASilentSource(t *testing.T) {
 	}
 }
 
+func TestARepairStopsWaitingForARemovedNode(t *testing.T) {
+	w := newWorld(t, 43, 2, small)
+	files := randomFiles(43, 3000)
+	w.host(2).crash(true, diskmodel.LoseAll)
+	o := w.fetch(info("0000.log", files["0000.log"]))
+	w.pass(small.ChunkTimeout / 2)
+	w.host(2).removed = true
+	w.pass(small.ChunkTimeout)
+	if !errors.Is(o.err, ship.ErrSources) || errors.Is(o.err, ship.ErrGone) {
+		t.Errorf("got %v", o.err)
+	}
+}
+
+func TestDamageIsReportedBesideAMissingFile(t *testing.T) {
+	w := newWorld(t, 45, 3, small)
+	files := randomFiles(45, 3000)
+	w.host(2).files = spoil(files, "0000.log")
+	w.host(3).files = map[string][]byte{}
+	o := w.fetch(info("0000.log", files["0000.log"]))
+	w.until(func() bool { return o.done > 0 })
+	if !errors.Is(o.err, ship.ErrDamaged) || !errors.Is(o.err, ship.ErrGone) {
+		t.Errorf("got %v", o.err)
+	}
+}
+
 // TestAllSourcesBad checks that the error says for each node why it could not deliver the file.
 func TestAllSourcesBad(t *testing.T) {
 	w := newWorld(t, 32, 5, small)

@@ -58,6 +58,7 @@ type host struct {
 	asked    []uint64 // ids of the fetches that the host sent
 	events   []env.Event
 	hears    []env.NodeID // the nodes from which it gets other messages all the time
+	removed  bool         // it is no member of the group any more
 	p        *process
 
 	removalDelay time.Duration // by which the next removal of a file is put off
@@ -185,7 +186,7 @@ func (p *process) Local(g env.GroupID) (machine.Source, bool) {
 func (p *process) Nodes(env.GroupID) []env.NodeID {
 	var nodes []env.NodeID
 	for _, h := range p.h.w.hosts {
-		if h != p.h {
+		if h != p.h && !h.removed {
 			nodes = append(nodes, h.id)
 		}
 	}
