@@ -279,9 +279,25 @@ func (m *managed) refuseNeeded(node env.NodeID, lost bool) *metadata.Error {
 		return &metadata.Error{Code: metadata.InvalidRequest, Text: fmt.Sprintf("node %d is the only one that takes part in the cluster: add one first", node)}
 	}
 	if lost {
-		return nil
+		return m.refuseLastHeard(s, node)
 	}
 	return s.NeededForMoves(node)
+}
+
+// refuseLastHeard returns an error if the controller is to remove itself by force while all other active nodes are
+// silent. They may be lost, and a removed node serves no client and cannot be recovered.
+func (m *managed) refuseLastHeard(s *metadata.State, node env.NodeID) *metadata.Error {
+	if node != m.n.cfg.Node {
+		return nil
+	}
+	now := m.n.env.Clock.Monotonic()
+	for other := range s.Nodes() {
+		if other.ID != node && other.State == metadata.Active && m.n.peers.FramesGoBothWays(other.ID, now) {
+			return nil
+		}
+	}
+	return &metadata.Error{Code: metadata.InvalidRequest, Text: fmt.Sprintf(
+		"no other active node answers, so the cluster would stop without node %d: start or add one first", node)}
 }
 
 // othersActive reports whether the cluster has an active node besides the given one.

@@ -170,6 +170,19 @@ func TestTheLastNodeIsNotRemoved(t *testing.T) {
 	w.refused(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 1, Configs: []metadata.Setting{{Key: metadata.LagMs, Value: 1}}}, "replica.lag.time.max.ms")
 }
 
+func TestTheLastNodeThatAnswersIsNotRemoved(t *testing.T) {
+	w := newManaged(t, 2, nil)
+	w.formatAndStart()
+	w.active(2)
+	w.sleep(5 * time.Second) // one of the two gives up its vote
+	left := w.leader()
+	lost := w.nodes[2-left.id]
+	lost.crash()
+	w.sleep(5 * time.Second)
+	w.refused(metadata.RemoveNode{Node: left.id, Force: true}, "no other active node answers")
+	w.administer(metadata.RemoveNode{Node: lost.id, Force: true})
+}
+
 // TestOnlyPossibleDrainsBegin requests the draining of two nodes, at once or one after the other. The
 // cluster can do without either of them, but not without both. So it must refuse one of the commands.
 func TestOnlyPossibleDrainsBegin(t *testing.T) {
