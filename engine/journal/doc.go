@@ -43,7 +43,11 @@
 //	admit.go       decides which appends are admitted
 //	next_file.go   decides when a file begins
 //	roll.go        continues in the next file
-//	spares.go      prepares the next files: new or recycled ones
+//	spares.go      keeps the next files ready, and decides how many
+//	spares_files.go
+//	               creates, recycles and removes these files
+//	spares_long.go prepares a file of several slots for a long move
+//	spares_take.go chooses the spare that becomes the next file, and waits for one
 //	refusals.go    gives up spares if a full disk refuses a rename or an overwrite
 //	move.go        copies entries into the next file, so that older files can be released
 //	move_reset.go  does the same for a waiting Restart or Fence
@@ -60,7 +64,11 @@
 // Recovery:
 //
 //	format.go      Format: creates an empty journal
-//	recover.go     Open: finds the files, and continues in a new one
+//	recover.go     Open: its steps, and what it reports
+//	recover_files.go
+//	               finds and opens the files, and reads their heads
+//	recover_continue.go
+//	               chooses the file in which the journal continues, and begins a new one
 //	resume.go      continues in the newest file instead, which needs no room
 //	rebuild.go     rebuilds the state of each group from the records
 //	reader.go      reads a file in large pieces, and remembers unreadable sectors
