@@ -265,33 +265,38 @@ func TestANewQuestionJoinsAVerification(t *testing.T) {
 }
 
 // TestDamagedPartitionsHoldUpNoOtherMove moves more damaged partitions to a node than it fetches snapshots at a time.
+// The healthy partition has the highest group, so its offer always arrives after theirs.
 func TestDamagedPartitionsHoldUpNoOtherMove(t *testing.T) {
-	w, healthy := placedOn(t, 3, smallFiles, 1)
+	w, first := placedOn(t, 3, smallFiles, 1, 2)
+	healthy := first + 3
 	h := w.nodes[0]
-	w.administer(metadata.CreateTopic{Name: "damaged", Placement: [][]env.NodeID{{1}, {1}, {1}}})
+	w.administer(metadata.CreateTopic{Name: "more", Placement: [][]env.NodeID{{1, 2}, {1, 2}, {1, 2}}})
 	for number := range int32(3) {
-		w.produce("damaged", number, "record")
+		w.produce("more", number, "record")
 	}
 	var moves []metadata.Move
-	for g := healthy; g <= healthy+3; g++ {
+	for g := first; g <= healthy; g++ {
 		w.writeSegments(g)
 		moves = append(moves, metadata.Move{Group: g, Nodes: []env.NodeID{1, 4}})
 	}
 	for _, one := range w.nodes {
 		one.crash()
 	}
-	if _, err := h.takeOver(nil); err != nil { // from now on, a new replica needs a snapshot
+	if _, err := h.takeOver(nil); err != nil { // it drops the entries of shared groups, so they need snapshots
 		t.Fatal(err)
 	}
-	for _, m := range moves[1:] {
+	for _, m := range moves[:3] {
 		h.disk.Rot(h.file(t, fmt.Sprintf("groups/%d/", m.Group), ".log"), 65, 5)
 	}
 	h.start()
 	w.until(func() bool { return h.node.Ready() }, "start")
 	w.join()
 	w.active(2)
-	w.administer(metadata.Reassign{Moves: moves[1:]})
+	w.administer(metadata.Reassign{Moves: moves[:3]})
 	w.sleep(5 * time.Second)
-	w.administer(metadata.Reassign{Moves: moves[:1]})
+	if w.nodes[3].traced(env.EventSnapshotFailed) == 0 {
+		t.Fatal("no snapshot has failed")
+	}
+	w.administer(metadata.Reassign{Moves: moves[3:]})
 	w.inSyncOn(healthy, 2)
 }
