@@ -148,9 +148,26 @@ func (m *managed) checkState() {
 	if s == nil || s == m.state {
 		return
 	}
-	m.noteShrinking(m.state, s)
+	was := m.state
+	m.noteShrinking(was, s)
 	m.state, m.changed = s, true
 	m.updateNodes()
+	if was != nil && m.n.Ready() {
+		m.followSettings(was)
+	}
+}
+
+// followSettings gives the partitions of the topics that were altered since the state `was` their new settings. That
+// cannot wait for actOnState, because the next request may come from a client that knows of the change.
+func (m *managed) followSettings(was *metadata.State) {
+	for t := range m.state.AlteredSince(was) {
+		for placed := range m.state.Partitions(t) {
+			if p := m.n.partitionOf(placed.Group); p != nil {
+				p.follow(m.state)
+				p.applySettings()
+			}
+		}
+	}
 }
 
 func (m *managed) tick(now time.Duration) {
@@ -187,7 +204,7 @@ func (m *managed) tick(now time.Duration) {
 func (m *managed) applied(p *partition) {
 	if p != m.home {
 		m.reviewLeaderWaits()
-		if m.followed != m.state { // a higher min ISR must not wait for a tick
+		if m.followed != m.state { // a move may have raised the min ISR in force, which must not wait for a tick
 			p.follow(m.state)
 		}
 		p.applySettings()

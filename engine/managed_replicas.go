@@ -146,6 +146,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 		return err
 	}
 	for i, p := range fresh {
+		p.follow(m.state) // the topic may have been altered meanwhile
 		p.build(genesis[i].Replica)
 	}
 	n.host(fresh...)

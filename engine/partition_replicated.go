@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -144,14 +145,23 @@ func (r replicated) fits(batchBytes int) Code {
 		// raiseBatchLimit.
 		return None
 	}
-	if !ok || !p.leads() || int64(batchBytes) <= log.Settings().MaxBatchBytes {
+	if !ok || !p.leads() {
 		return None
 	}
-	if p.placed != nil && int64(batchBytes) <= p.settings(log.Settings()).MaxBatchBytes {
+	// The log gets a changed limit only by a command. A lower one applies before that, and a higher one after it.
+	has := log.Settings().MaxBatchBytes
+	limit := has
+	if p.placed != nil {
+		limit, _ = p.configs.Get(metadata.MaxMessageBytes)
+	}
+	switch {
+	case int64(batchBytes) > limit:
+		return MessageTooLarge
+	case int64(batchBytes) > has:
 		p.applySettings()
 		return ThrottlingQuotaExceeded
 	}
-	return MessageTooLarge
+	return None
 }
 
 func (r replicated) produce(batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced) {

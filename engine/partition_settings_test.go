@@ -136,24 +136,35 @@ func TestSettingsAfterAFailedTransfer(t *testing.T) {
 	}
 }
 
-// A node gives new metadata to all its partitions at most once a tick, so the second of two changes has to wait.
-func TestARaisedMinISRDoesNotWaitForATick(t *testing.T) {
-	w := newManaged(t, 3, func(c *engine.Config) {
-		c.Tick = 500 * time.Millisecond
-		c.ISRLag = time.Minute
-	})
-	w.formatAndStart()
-	w.active(3)
-	leader, second, behind := w.roles()
-	w.place("t", leader, second, behind)
-	w.produce("t", 0, "first")
-	g := leader.partition("t").Group
-	w.loseIf(func(_, to env.NodeID, m wire.Message) bool { return to == behind.id && m.Group == g })
-	for _, minISR := range []int64{1, 3} {
-		w.administer(metadata.AlterTopic{Name: "t", Set: []metadata.Setting{{Key: metadata.MinISR, Value: minISR}}})
-	}
-	leader.produce(t, batch("second")) // the partition looks at the metadata after it has applied an entry
-	if r := leader.produce(t, batch("third")); r.Err == engine.None {
-		t.Error("a record is acknowledged that only two replicas have")
+// A node checks all its partitions at most once a tick. The second of two changes must not wait for that.
+func TestChangedSettingsDoNotWaitForATick(t *testing.T) {
+	for _, c := range []struct {
+		metadata.Setting
+		want engine.Code
+	}{
+		{metadata.Setting{Key: metadata.MinISR, Value: 3}, engine.NotEnoughReplicasAfterAppend},
+		{metadata.Setting{Key: metadata.MaxMessageBytes, Value: 1 << 10}, engine.MessageTooLarge},
+		{metadata.Setting{Key: metadata.CleanupPolicy, Value: metadata.PolicyCompact}, engine.InvalidRecord},
+	} {
+		t.Run(c.Key.String(), func(t *testing.T) {
+			w := newManaged(t, 3, func(c *engine.Config) {
+				c.Tick = 500 * time.Millisecond
+				c.ISRLag = time.Minute
+			})
+			w.formatAndStart()
+			w.active(3)
+			leader, second, behind := w.roles()
+			w.place("t", leader, second, behind)
+			w.produce("t", 0, "first")
+			w.sleep(5 * time.Second) // wait until every node has announced that it can compact
+			g := leader.partition("t").Group
+			w.loseIf(func(_, to env.NodeID, m wire.Message) bool { return to == behind.id && m.Group == g })
+			for _, set := range []metadata.Setting{{Key: metadata.MinISR, Value: 1}, c.Setting} {
+				w.administer(metadata.AlterTopic{Name: "t", Set: []metadata.Setting{set}})
+			}
+			if r := leader.produce(t, batch(strings.Repeat("x", 2<<10))); r.Err != c.want {
+				t.Errorf("the next batch gets %v, want %v", r.Err, c.want)
+			}
+		})
 	}
 }

@@ -143,6 +143,18 @@ func (s *State) Topics() iter.Seq[*Topic] {
 	}
 }
 
+// AlteredSince iterates over the topics of an older state whose settings have changed since, ordered by id. It is
+// quick if few topics have changed.
+func (s *State) AlteredSince(old *State) iter.Seq[*Topic] {
+	return func(yield func(*Topic) bool) {
+		for _, t := range s.topics.since(&old.topics) {
+			if was := old.TopicByID(t.ID); was != nil && was.ConfigVersion != t.ConfigVersion && !yield(t) {
+				return
+			}
+		}
+	}
+}
+
 // Partition returns the partition of a group, or nil if there is none. Its topic may be one that is
 // being deleted.
 func (s *State) Partition(g env.GroupID) *Partition {

@@ -131,12 +131,25 @@ func (t *trie[V]) all() iter.Seq2[uint64, V] {
 	root, height := t.root, t.height
 	return func(yield func(uint64, V) bool) {
 		if root != nil {
-			root.walk(height-1, 0, yield)
+			root.walk(nil, height-1, 0, yield)
 		}
 	}
 }
 
-func (b *branch[V]) walk(level int, base uint64, yield func(uint64, V) bool) bool {
+// since is like all, but leaves out the leaves that t shares with an older trie. So it has every key that was set
+// since then, and few others.
+func (t *trie[V]) since(old *trie[V]) iter.Seq2[uint64, V] {
+	if t.root == nil || t.height != old.height {
+		return t.all()
+	}
+	return func(yield func(uint64, V) bool) { t.root.walk(old.root, t.height-1, 0, yield) }
+}
+
+// walk yields the keys and values below b, except those in branches that b shares with `old`, which may be nil.
+func (b *branch[V]) walk(old *branch[V], level int, base uint64, yield func(uint64, V) bool) bool {
+	if b == old {
+		return true
+	}
 	for s := range uint64(trieWidth) {
 		if b.used>>s&1 == 0 {
 			continue
@@ -146,9 +159,17 @@ func (b *branch[V]) walk(level int, base uint64, yield func(uint64, V) bool) boo
 			if !yield(key, b.vals[s]) {
 				return false
 			}
-		} else if !b.kids[s].walk(level-1, key, yield) {
+		} else if !b.kids[s].walk(old.kid(s), level-1, key, yield) {
 			return false
 		}
 	}
 	return true
+}
+
+// kid returns the branch in a slot of b, or nil if b is nil.
+func (b *branch[V]) kid(s uint64) *branch[V] {
+	if b == nil {
+		return nil
+	}
+	return b.kids[s]
 }

@@ -111,3 +111,25 @@ func TestNamesThatShareABucket(t *testing.T) {
 		t.Fatal("the name is still there")
 	}
 }
+
+func TestTrieFindsWhatWasSetSince(t *testing.T) {
+	for _, size := range []uint64{0, 1, trieWidth, trieWidth * trieWidth, 3000} {
+		var old trie[bool]
+		for key := range size {
+			old.set(new(edit), key, false)
+		}
+		for _, key := range []uint64{0, size / 2, size, size + 2*trieWidth} {
+			next := old
+			next.set(new(edit), key, true)
+			found := false
+			visited := 0
+			for k, set := range next.since(&old) {
+				found = found || (k == key && set)
+				visited++
+			}
+			if !found || (next.height == old.height && visited > trieWidth) {
+				t.Errorf("key %d of %d: found is %v after %d keys", key, size, found, visited)
+			}
+		}
+	}
+}
