@@ -27,7 +27,8 @@ import (
 //
 // If no majority of the cluster answers, the cluster may be new. If the node is one of the first
 // nodes, it starts, and waits for the other first nodes (see awaitFirstNodes). Otherwise, it waits
-// for a majority.
+// for a majority. The only first node of a cluster waits a second, and ends if a node of an existing cluster
+// calls it, then or later.
 func ServeFormatted(ctx context.Context, c Config, logTo io.Writer) error {
 	w := newLogWriter(logTo)
 	defer w.Close()
@@ -60,6 +61,9 @@ func RunFormatted(ctx context.Context, c Config, log *slog.Logger, started func(
 		}
 		p.close()
 	}
+	if err := c.giveWay(asNode); err != nil {
+		return err
+	}
 	if c.StateTopic != "" {
 		if err := c.openStates(asNode, log); err != nil {
 			return err
@@ -80,9 +84,7 @@ func RunFormatted(ctx context.Context, c Config, log *slog.Logger, started func(
 				return err
 			}
 			err := serveOnce(ctx, c, log, started)
-			switch claim, claimed := errors.AsType[claimedError](err); {
-			case claimed:
-				return c.noteClaim(claim.by)
+			switch {
 			case errors.Is(err, errLostDisk):
 				log.Warn("the node was formatted as a new one, but the cluster knows it: it has lost its disk")
 			case errors.Is(err, errOtherBeginning):

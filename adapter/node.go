@@ -62,6 +62,7 @@ type Node struct {
 	ready       chan struct{} // closed once the node serves
 	failed      chan error    // receives at most one error, when the node stops itself
 	close       sync.Once
+	claimed     sync.Once // see noteClaim
 
 	// The fields below must only be used on the event loop.
 	unlisted     bool         // the controller's list of nodes did not contain this node when it was last checked
@@ -94,6 +95,9 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 	}
 	if c.NewMachine != nil && c.servesKafka() {
 		return nil, errKafkaMachine() // LoadConfig could not know of the state machine
+	}
+	if c.isClaimed() {
+		return nil, c.errClaimed()
 	}
 	first, err := n.readSecrets()
 	if err != nil {

@@ -28,8 +28,6 @@ type statesNode struct {
 	joins   bool     // other nodes have told it its cluster, so it must never begin that cluster anew
 	givenUp []string // addresses of the nodes that this node has left behind in a recovery
 	token   clusterToken
-
-	claimedBy uint64 // see note.ClaimedBy
 }
 
 // givenUpKey is the key of the setting by which a node reports statesNode.givenUp.
@@ -47,17 +45,12 @@ func (c *Config) openStates(ctx context.Context, log *slog.Logger) error {
 	if err := c.checkRestored(); err != nil {
 		return err
 	}
-	listed := *c
 	n, err := c.recall(ctx)
 	switch {
 	case err != nil || n == nil:
 		return err
 	case n.ReplacedBy != 0:
 		return c.errReplaced(n.ReplacedBy)
-	case n.ClaimedBy != 0:
-		err := c.giveWay(ctx, n.ClaimedBy)
-		*c = listed
-		return err
 	}
 	if err := c.remember(0); err != nil { // a full disk must not keep the node from starting
 		log.Warn("the node cannot write the file that describes it", "reason", err)

@@ -34,7 +34,6 @@ type note struct {
 	Program    Config       `yaml:"program"`
 	GivenUp    []string     `yaml:"givenUp,omitempty"`
 	ReplacedBy uint64       `yaml:"replacedBy,omitempty"` // id of the cluster that has replaced this one
-	ClaimedBy  uint64       `yaml:"claimedBy,omitempty"`  // see states_alone.go
 	Token      clusterToken `yaml:"token,omitempty"`
 }
 
@@ -44,7 +43,7 @@ func (c *Config) remember(replacedBy uint64) error {
 		Program: Config{
 			Cluster: c.Cluster, Node: c.Node, Nodes: c.Nodes, FirstNodes: c.FirstNodes, TLS: c.TLS, Tuning: c.Tuning,
 		},
-		GivenUp: c.states.givenUp, ReplacedBy: replacedBy, ClaimedBy: c.states.claimedBy, Token: c.states.token,
+		GivenUp: c.states.givenUp, ReplacedBy: replacedBy, Token: c.states.token,
 	}
 	dir, err := os.Getwd()
 	if err == nil {
@@ -160,11 +159,16 @@ func LoadDirectory(dir string) (Config, error) {
 	return c, nil
 }
 
-// remains describes the data directory of a stopped node. It runs no code of the user.
+// remains describes the data directory of a stopped node. It needs no state type of the user.
 func (c *Config) remains(ctx context.Context) (r engine.Remains, err error) {
 	onlyLook := errors.New("nothing is to be changed")
+	refuse := func(engine.Remains) error { return onlyLook }
+	cfg := c.Engine()
+	if c.StateTopic != "" {
+		cfg = c.opaque(nil)
+	}
 	err = onDiskUntil(ctx, c.Data, func(e env.Env, done func(error)) (stop func()) {
-		return engine.TakeOver(e, c.opaque(nil), func(engine.Remains) error { return onlyLook }, func(found engine.Remains, err error) {
+		return engine.TakeOver(e, cfg, refuse, func(found engine.Remains, err error) {
 			r = found
 			done(err)
 		})

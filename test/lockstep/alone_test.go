@@ -1,6 +1,7 @@
 package lockstep_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -62,12 +63,13 @@ func TestAClusterThatALoneNodeHasBegunEndsWhenItsOwnReturns(t *testing.T) {
 
 	// The clusters must not mix even if the node knows neither of the call nor its own token.
 	note := filepath.Join(b.configs[0].Dir, "data.lockstep.yaml")
+	claim := filepath.Join(b.configs[0].Dir, "data", "claimed")
 	text, err := os.ReadFile(note)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text = regexp.MustCompile(`(?m)^(claimedBy|token):.*\n( .*\n)*`).ReplaceAll(text, nil)
-	if err := os.WriteFile(note, text, 0o600); err != nil {
+	text = regexp.MustCompile(`(?m)^token:.*\n( .*\n)*`).ReplaceAll(text, nil)
+	if err := errors.Join(os.WriteFile(note, text, 0o600), os.Remove(claim)); err != nil {
 		t.Fatal(err)
 	}
 	refuses(t, ending(b, b.configs[0]), listAllNodes)
