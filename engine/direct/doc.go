@@ -92,9 +92,9 @@
 //     journal has the same gap in its last batch.
 //   - The same happens if the newest slot of the file "durable" is damaged, because the older slot
 //     has an older durable end. If both slots are damaged, the log does not open.
-//   - A damaged segment below the checkpoint affects only reads of its records. The first read that
-//     finds the damage fails, even if it began at undamaged batches before the damage. If a segment
-//     is missing or too short, the log does not open.
+//   - A damaged batch below the checkpoint affects only reads of its records. The first read that
+//     finds the damage may fail, even if it began at undamaged batches. If a segment is missing or
+//     too short, the log does not open.
 //   - On a completely full disk, a trim does not remove segments that began after the last
 //     checkpoint.
 //   - The leader epoch is always 0.

@@ -8,18 +8,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
-// ReadInto reads batches as wal.Log.ReadInto does, but returns only durable records. It stops
-// before a damaged segment, so that the records before that segment can be read. During a trim,
+// ReadInto reads batches as wal.Log.ReadInto does, but returns only durable records. During a trim,
 // ReadInto still returns the records that the trim deletes. Once the new log start offset is durable,
 // a read of these records fails with wal.ErrOffsetOutOfRange.
 func (l *Log) ReadInto(memory wal.Memory, offset, limit int64, maxBytes int, done func(batches []byte, err error)) {
-	limit = min(limit, l.end)
-	for _, b := range l.wal.Bad() {
-		if b.Base > offset {
-			limit = min(limit, b.Base)
-		}
-	}
-	l.wal.ReadInto(memory, offset, limit, maxBytes, done)
+	l.wal.ReadInto(memory, offset, min(limit, l.end), maxBytes, done)
 }
 
 // Read is like ReadInto, but allocates the memory itself.

@@ -38,6 +38,34 @@ func TestReadInFrontOfADamagedSegment(t *testing.T) {
 	}
 }
 
+func TestADamagedBatchCostsNoOther(t *testing.T) {
+	l := fresh(t, 5, nil)
+	for i := range 40 {
+		if _, _, err := l.produce(i, 2); err != nil {
+			t.Fatal(err)
+		}
+	}
+	bad := l.log.Segments()[1]
+	l.disk.Rot(bad.Name, 70, 3)
+	read := func(at int64) (err error) {
+		done := false
+		l.log.Read(at, l.log.EndOffset(), 1<<20, func(_ []byte, e error) {
+			err = e
+			done = true
+		})
+		l.until(func() bool { return done })
+		return err
+	}
+	if bad.End-bad.Base <= 2 || read(bad.Base) == nil {
+		t.Fatalf("%+v has only one batch, or no damage", bad)
+	}
+	for at := range l.log.EndOffset() {
+		if err := read(at); (err != nil) != (at/2 == bad.Base/2) {
+			t.Errorf("a read from offset %d: %v; the batch at %d is damaged", at, err, bad.Base)
+		}
+	}
+}
+
 // TestReadDuringATrim checks that a read of records that are being trimmed either succeeds, or
 // fails with ErrOffsetOutOfRange after StartOffset has changed.
 func TestReadDuringATrim(t *testing.T) {

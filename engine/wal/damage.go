@@ -106,6 +106,9 @@ func (l *Log) damaged(s *segment, repairs int, pos int64, why error) error {
 	if !slices.Contains(l.segments, s) {
 		return &DamageError{Bad: []BadFile{b}}
 	}
+	if l.cfg.Alone {
+		l.ReadAround(s.Base)
+	}
 	known := slices.ContainsFunc(l.bad, func(o BadFile) bool { return o.Base == b.Base })
 	if !known {
 		l.noteBad(b)

@@ -9,12 +9,12 @@ import (
 
 // ReadAround makes the intact batches of a damaged segment readable until it is repaired. It is for a segment of which
 // no replica has a good copy. Usually a read fails if it comes near the damage, and all reads of the segment fail if
-// its index has to be built again. A compacted segment stays like that, because its offsets have gaps.
+// its index has to be built again. A log without a journal has no other copy, and calls ReadAround itself.
 func (l *Log) ReadAround(base int64) {
 	if !l.opened || l.dead {
 		return
 	}
-	if s := l.segmentAt(base); s != nil && s.Base == base && !s.Compacted && s.intact == nil {
+	if s := l.segmentAt(base); s != nil && s.Base == base && s.standIns == nil && s.intact == nil {
 		s.intact = &index{entries: []indexEntry{{Offset: base}}}
 	}
 }
@@ -25,6 +25,10 @@ func (l *Log) readAround(t *env.Task, s *segment, offset, limit int64, maxBytes 
 	defer l.hold(s)()
 	known := s.intact
 	repairs := s.repairs
+	l.loadIndexFile(t, s)
+	if s.Compacted {
+		return l.readAroundCompacted(t, s, offset, limit, maxBytes)
+	}
 	at, _ := known.span(offset, s.issued)
 	if x := s.index; x != nil && len(x.entries) > 0 && x.entries[0].Offset <= offset {
 		if indexed, _ := x.span(offset, s.issued); indexed.Pos > at.Pos {
@@ -57,6 +61,20 @@ func (l *Log) readAround(t *env.Task, s *segment, offset, limit int64, maxBytes 
 		return nil, 0, l.damaged(s, repairs, at.Pos, errors.New("the segment ends in damaged batches"))
 	}
 	return batches, at.Offset, nil
+}
+
+// loadIndexFile is like indexOf, but does not try to build an index that is lost. With the index, a read also finds the
+// batches after a damaged sector.
+func (l *Log) loadIndexFile(t *env.Task, s *segment) {
+	e := s.extent
+	if s.unloaded != nil {
+		e = *s.unloaded
+	} else if s.index != nil {
+		return
+	}
+	if x := l.loadIndex(t, s, e); x != nil {
+		l.mergeIndex(s, x, false)
+	}
 }
 
 // batchReader reads single batches of a segment, through a buffer.
