@@ -154,7 +154,8 @@ func (s *Status) replicaTable() Section {
 		for k := range held {
 			if r := &held[k]; !r.Whole() {
 				table.Rows = append(table.Rows, []string{
-					p.Topic, strconv.Itoa(int(p.Partition)), strconv.FormatUint(r.Node, 10), strconv.FormatUint(r.Replica, 10), r.state(), r.note(),
+					p.Topic, strconv.Itoa(int(p.Partition)), strconv.FormatUint(r.Node, 10),
+					strconv.FormatUint(r.Replica, 10), r.state(), r.note() + p.remedy(r),
 				})
 			}
 		}
@@ -207,6 +208,22 @@ func (r *ReplicaStatus) note() string {
 		notes = append(notes, r.Why)
 	}
 	return strings.Join(notes, "; ")
+}
+
+// remedy continues the note of a replica whose damage keeps the partition from getting new replicas.
+func (p *PartitionStatus) remedy(r *ReplicaStatus) string {
+	end := int64(0)
+	for _, d := range r.Damaged {
+		if d.Everywhere {
+			end = max(end, d.End)
+		}
+	}
+	if end == 0 || r.Node != p.Leader {
+		return ""
+	}
+	return fmt.Sprintf(`; no new replica can copy them: unless a node that is down has them, save what can be read, `+
+		`and give up all records before offset %d with "adapter delete-records %s %d %d"`,
+		end, p.Topic, p.Partition, end)
 }
 
 func (s *Status) settingTable() Section {

@@ -71,7 +71,7 @@ func (p *partition) Verified(r replica.Removal) bool {
 			if asks {
 				p.askToVerify(m, &r)
 			}
-			waits := c.waitsFor(m, r.Empty, now)
+			waits := p.waitsFor(m, r.Empty, now)
 			good = good || waits == ""
 			c.waits = cmp.Or(c.waits, waits)
 		case !announced:
@@ -133,7 +133,8 @@ func (p *partition) heardVerified(o *wire.Control) {
 
 // waitsFor returns why the copy of a member is not good enough, or "". Damage that nobody can repair does not keep an
 // empty replica in the group. Otherwise a move that cannot copy the damaged records could not even be cancelled.
-func (c *moveCheck) waitsFor(m membership.Member, removesEmpty bool, now time.Duration) string {
+func (p *partition) waitsFor(m membership.Member, removesEmpty bool, now time.Duration) string {
+	c := p.moveCheck
 	at := slices.IndexFunc(c.answers, func(s copyState) bool { return s.replica == m.ID && now-s.at <= verifiedFor })
 	if at < 0 || c.answers[at].code == wire.Busy {
 		return fmt.Sprintf("node %d verifies its copy", m.Node)
@@ -142,16 +143,21 @@ func (c *moveCheck) waitsFor(m membership.Member, removesEmpty bool, now time.Du
 	case s.code == wire.OK, s.code == wire.Gone && removesEmpty:
 		return ""
 	case s.code == wire.Gone:
-		return beyondRepair(m.Node, s.base, s.end)
+		return p.beyondRepair(m.Node, s.base, s.end)
 	default:
 		return fmt.Sprintf("node %d repairs its copy", m.Node)
 	}
 }
 
-func beyondRepair(node env.NodeID, base, end int64) string {
+// beyondRepair says what an operator can do about damage that holds up a move.
+func (p *partition) beyondRepair(node env.NodeID, base, end int64) string {
+	first := ""
+	if !p.configs.Compaction().Delete {
+		first = ", after you have set retention.ms=-1 and cleanup.policy=compact,delete"
+	}
 	return fmt.Sprintf("offsets %d to %d are damaged on node %d, and no node that answers can repair them: "+
-		"start those that are down, or give up all records before offset %d with \"adapter delete-records\"",
-		base, end-1, node, end)
+		"start those that are down, or give up all records before offset %d with \"adapter delete-records %s %d %d\"%s",
+		base, end-1, node, end, p.spec.Topic, p.spec.Partition, end, first)
 }
 
 // moveWaits returns PartitionStatus.MoveWaits.
@@ -159,10 +165,9 @@ func (p *partition) moveWaits() string {
 	if p.placed == nil || !p.placed.Moving() || !p.leads() {
 		return ""
 	}
-	for _, r := range p.damagedRanges() {
-		if r.Everywhere { // new replicas cannot copy these records
-			return beyondRepair(p.node.cfg.Node, r.Base, r.End)
-		}
+	lost := slices.DeleteFunc(p.damagedRanges(), func(r DamagedRange) bool { return !r.Everywhere })
+	if len(lost) > 0 { // new replicas cannot copy these records
+		return p.beyondRepair(p.node.cfg.Node, lost[0].Base, lost[len(lost)-1].End)
 	}
 	if p.checks(p.node.env.Clock.Monotonic()) && slices.Equal(p.moveCheck.voters, p.placed.Wish) {
 		return p.moveCheck.waits
