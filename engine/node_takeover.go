@@ -191,10 +191,18 @@ func (p *partition) lastCopy(t *env.Task, rec journal.Recovered) (LastCopy, erro
 	}
 	if err != nil {
 		c.Problem = err.Error()
+		if p.log != nil && errors.Is(err, wal.ErrDamaged) {
+			c.Problem += `; afterwards, "adapter partition recover" keeps what is intact`
+		}
 		return c, nil
 	}
+	term, err := p.rebuildLog(t, found)
+	if err != nil {
+		return c, fmt.Errorf("engine: rebuild group %d: %w", p.spec.Group, err)
+	}
 	c.Usable = true
-	c.Term, c.Index = p.replica.Term(), p.replica.AppliedIndex()+found.Unsure
+	c.Term = max(p.replica.Term(), term)
+	c.Index = p.replica.AppliedIndex() + found.Unsure
 	if p.log != nil {
 		c.Start, c.End = p.log.StartOffset(), p.log.EndOffset()
 	}
@@ -331,6 +339,7 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 func (p *partition) sole(r *Remains, c *LastCopy) replica.Sole {
 	n := p.node
 	s := replica.Sole{Node: n.cfg.Node, Reason: fmt.Errorf("%w: nodes %v were given up", replica.ErrTakenOver, c.Others)}
+	s.Term = c.Term
 	switch {
 	case n.managed == nil:
 		for _, one := range p.spec.Replicas {

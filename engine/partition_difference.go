@@ -143,6 +143,11 @@ func (p *partition) takeOver(t *env.Task, rec journal.Recovered, sole replica.So
 		err = found.Damage
 	}
 	if err == nil {
+		var term uint64
+		term, err = p.rebuildLog(t, found)
+		sole.Term = max(sole.Term, term)
+	}
+	if err == nil {
 		err = p.replica.ReadRest(t)
 	}
 	if err == nil {

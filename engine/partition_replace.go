@@ -79,6 +79,7 @@ type replacement struct {
 type keptState struct {
 	machine.Checkpoint
 	start, end int64
+	leftovers  bool // the log is empty, but a recovery can rebuild it from old segments
 }
 
 // idRequest is a request for a fresh replica id. An answer is accepted only if it has the same
@@ -192,10 +193,7 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 		if err != nil && p.keeper != nil {
 			err = p.repairOrReformat(t, err)
 		} else if err == nil {
-			p.replacement.kept = keptState{c, -1, -1}
-			if p.log != nil {
-				p.replacement.kept = keptState{c, p.log.StartOffset(), p.log.EndOffset()}
-			}
+			p.replacement.kept = p.keptOf(c)
 			p.closeMachine()
 			return &c, nil
 		}
@@ -213,6 +211,19 @@ func (p *partition) prepare(t *env.Task) (*machine.Checkpoint, error) {
 		}
 	}
 	return nil, nil //nolint:nilnil // the partition leaves this node
+}
+
+// keptOf describes the state machine, which has just opened the checkpoint c.
+func (p *partition) keptOf(c machine.Checkpoint) keptState {
+	kept := keptState{Checkpoint: c, start: -1, end: -1}
+	if p.log != nil {
+		kept.start = p.log.StartOffset()
+		kept.end = p.log.EndOffset()
+	}
+	if log, ok := p.machine.(*wal.Log); ok {
+		kept.leftovers = c.Index == 0 && log.Leftovers() > 0
+	}
+	return kept
 }
 
 // repairOrReformat handles the error of a log that did not open. It fetches damaged files from

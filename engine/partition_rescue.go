@@ -17,6 +17,8 @@ var ErrPlanOutdated = errors.New("the partition has changed since its recovery w
 type rescue struct {
 	plan Recovery
 	done func(error)
+	// lacksFiles is true if the log does not open, because segments that no replica has are missing or cut off.
+	lacksFiles bool
 }
 
 // RecoverPartition lets a partition that cannot elect a leader continue with the copy on this node, as PlanRecovery has
@@ -29,7 +31,7 @@ func (n *Node) RecoverPartition(plan Recovery, done func(error)) {
 		done(ErrPlanOutdated)
 		return
 	}
-	p.rescue = &rescue{plan, done}
+	p.rescue = &rescue{plan: plan, done: done, lacksFiles: p.phase == phaseRepairing}
 	switch {
 	case p.serves():
 		// This is not p.task, because the removal of a replica must not wait for a long read.
@@ -37,7 +39,7 @@ func (n *Node) RecoverPartition(plan Recovery, done func(error)) {
 	case p.phase == phaseAsking:
 		p.replacement.request.wake()
 	case p.phase == phaseRepairing:
-		p.replica.Fence(fmt.Errorf("%w: no replica has a file without which the log does not open", wal.ErrDamaged))
+		p.startRescue()
 	default:
 		p.replace()
 	}
@@ -82,19 +84,23 @@ func (p *partition) verifyForRescue(t *env.Task) {
 	case slices.ContainsFunc(p.damagedRanges(), isNew):
 		p.endRescue(fmt.Errorf("%w: some of its records are damaged, and no other copy has them", ErrPlanOutdated))
 	default:
-		p.task("recover", func(t *env.Task) {
-			err := p.rescueServing(t)
-			p.endRescue(ErrPlanOutdated)
-			if err != nil {
-				n.fail(err)
-			}
-		})
+		p.startRescue()
 	}
 }
 
-// rescueServing closes a replica that serves, and recovers the partition from it. If it returns an error, the node
-// must stop.
-func (p *partition) rescueServing(t *env.Task) error {
+func (p *partition) startRescue() {
+	p.task("recover", func(t *env.Task) {
+		err := p.rescueUnfenced(t)
+		p.endRescue(ErrPlanOutdated)
+		if err != nil {
+			p.node.fail(err)
+		}
+	})
+}
+
+// rescueUnfenced closes a replica that still has its journal, and recovers the partition from it. If it returns an
+// error, the node must stop.
+func (p *partition) rescueUnfenced(t *env.Task) error {
 	n := p.node
 	r := p.replica
 	p.enter(phaseOpening, errChosen)
@@ -125,9 +131,23 @@ func (p *partition) rescueClosed(t *env.Task) error {
 	rec := n.journal.View(p.spec.Group).Reopen()
 	rec.Blank = false // a node without a copy continues with an empty log
 	p.buildReplica(rec.Replica)
+	if log, ok := p.machine.(*wal.Log); ok && p.rescue.lacksFiles {
+		log.GiveUpMissingBytes()
+	}
 	err := p.takeOver(t, rec, sole)
 	p.endRescue(err)
 	return p.afterTakeOver(t, err)
+}
+
+// rebuildLog is called after ReadAll, for a copy that replaces all others. If its log was begun again, because it did
+// not open, the log gets the records of its old segments. The result is the term of the last record.
+func (p *partition) rebuildLog(t *env.Task, found replica.Copy) (term uint64, err error) {
+	log, ok := p.machine.(*wal.Log)
+	if !ok || found.Damage == nil { // the entries of the journal continue the log as it is
+		return 0, nil
+	}
+	err = log.Rebuild(t)
+	return log.EpochAt(log.EndOffset()), err
 }
 
 // rescuesKept reports whether an operator waits for a recovery from the checkpoint of a replica that has lost its vote.

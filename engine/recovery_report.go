@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/membership"
+	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // Report is what one node contributes to PlanRecovery.
@@ -25,7 +26,7 @@ type Copy struct {
 	Group env.GroupID
 	Node  env.NodeID
 	// Replica is the id under which the copy can vote. It is 0 if the copy has lost its vote. It then has at most the
-	// state of its last checkpoint.
+	// state of its last checkpoint. It is also 0 while the log does not open.
 	Replica        env.ReplicaID
 	Members        membership.State // only set if the copy can vote
 	Term           uint64           // the newest term that the copy knows
@@ -90,12 +91,20 @@ func (p *partition) leaderlessCopy() (Copy, bool) {
 		c.Last = kept.Index
 		c.Start = kept.start
 		c.End = kept.end
+		if kept.leftovers {
+			c.LastTerm = 1 // better than no copy, and worse than any other
+		}
 	case p.lostForGood() && !p.replacement.running:
 		c.LastTerm = rec.CheckpointTerm
 		c.Last = rec.CheckpointIndex
 	case p.phase == phaseRepairing && slices.ContainsFunc(p.repair.files, func(f damagedFile) bool { return f.lost }):
-		c.Start = 0 // the log does not open without the file
+		c.Start = 0
 		c.End = 0
+		if log, ok := p.machine.(*wal.Log); ok { // a recovery opens it without the file
+			c.LastTerm = max(rec.LastTerm, rec.CheckpointTerm)
+			c.Last = rec.Last
+			c.Start, c.End = log.Offsets()
+		}
 	default:
 		return Copy{}, false
 	}

@@ -25,10 +25,11 @@
 // checkpoint.go makes the state durable and open.go restores it. Package checkpoints defines in
 // which order the files of a checkpoint are written, read and removed. snapshot.go, reuse.go and
 // restore.go transfer a whole log to another replica. damage.go lists and repairs damaged files,
-// scrub.go looks for them, and repair_marks.go has an unfinished repair repeated. read_around.go reads
-// what is intact in a segment that cannot be repaired. valid.go has the
+// scrub.go looks for them, and repair_marks.go has an unfinished repair repeated. read_around.go and
+// read_around_compacted.go read what is intact in a segment that cannot be repaired. valid.go has the
 // invariants. leftover.go starts an empty log if the checkpoint is lost, and keeps
-// the old segments for reuse. inspect.go verifies single files without opening a log. alone.go and
+// the old segments for reuse. If no other copy is left, rebuild.go makes a log of them, and give_up.go
+// opens a log that lacks files. inspect.go verifies single files without opening a log. alone.go and
 // salvage.go are for the logs of unreplicated partitions, which have no journal (package direct).
 // pool.go limits the open files of all logs of a node, and tails.go limits their memory. remove.go
 // removes the files of segments that are no longer needed.
@@ -283,6 +284,11 @@
 //   - If the index of a segment is missing or damaged, the first reader that needs it reads the
 //     whole segment to build it. This is normal after an install and, for the active segment, after
 //     a power loss. The same happens if a compacted segment has an index of version 2.
+//   - If the base offsets in a damaged compacted segment cannot be confirmed, the batches between two
+//     entries of its index are unreadable, and all its batches if the index is lost, too. One flipped
+//     bit never has that effect, but a lost sector may.
+//   - Rebuild keeps only one run of intact batches. It has no checksum for the base offsets in compacted
+//     segments, nor for leader epochs, and checks only their order.
 //   - An install reuses only segments that are equal in the snapshot. If the newest segment is
 //     longer in the snapshot, its bytes are copied to a new file (Begins), so the disk holds them
 //     twice until the old file is removed.

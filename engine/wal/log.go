@@ -139,6 +139,7 @@ type Log struct {
 	replayEnd uint64 // index of the last entry that the journal had when the log was opened
 
 	verifiesAtOpen bool // see VerifyAtOpen
+	givesUp        bool // see GiveUpMissingBytes
 
 	readable []*segment // segments with an open file and a loaded index; least recently read first
 	wasRead  bool       // the log has had a reader since it was opened

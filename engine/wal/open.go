@@ -200,6 +200,13 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 			continue
 		}
 		err := l.checkLength(t, s, active)
+		if l.givesUp && (errors.Is(err, errLength) || errors.Is(err, env.ErrNotExist)) {
+			mark, failed := l.fitLength(t, s)
+			if err = failed; err != nil {
+				return err
+			}
+			names = append(slices.Clip(names), mark)
+		}
 		if err == nil && l.verifiesAtOpen {
 			err = l.checkContent(t, e, c.state.terms)
 		}
@@ -223,6 +230,9 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 	l.trimUnlisted(names)
 	l.become(c.checkpoint, segments)
 	l.findMarks(names)
+	if s := l.active(); l.givesUp && s != nil && s.marked {
+		l.state.compaction.sealed = true // a reader could not find the batches that follow the zeros
+	}
 	return l.nameMarkedAgain(t)
 }
 
@@ -296,7 +306,7 @@ func (l *Log) checkLengthOnce(t *env.Task, s *segment, active bool) error {
 	}
 	switch {
 	case size < s.Bytes || size > s.Bytes && !active:
-		return fmt.Errorf("%d bytes, but its checkpoint says %d", size, s.Bytes)
+		return fmt.Errorf("%w: %d bytes, but its checkpoint says %d", errLength, size, s.Bytes)
 	case size > s.Bytes && l.cfg.Alone:
 		// The file may have batches after the checkpoint. This log has no journal, so Salvage
 		// recovers these batches from the file.

@@ -1,0 +1,143 @@
+package engine_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// filesOfA returns the files of "a" whose names contain a text, in ascending order.
+func (h *host) filesOfA(text string) (names []string) {
+	for _, name := range h.disk.Files() {
+		if strings.HasPrefix(name, fmt.Sprintf("groups/%d/", groupOfA)) && strings.Contains(name, text) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		h.w.t.Fatalf("no %s among %q", text, h.disk.Files())
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (h *host) losesCheckpointOfA() {
+	for _, name := range h.filesOfA("checkpoint-") {
+		h.disk.Rot(name, 20, 1)
+	}
+}
+
+// unreadable returns the offsets of "a" below `end` at which a fetch from this node fails twice.
+func (h *host) unreadable(end int64) (offsets []int64) {
+	reads := func(offset int64) bool {
+		var got *engine.FetchResponse
+		h.do(func() {
+			r := engine.FetchRequest{Topic: "a", Offset: offset, MaxBytes: 1 << 20, LeaderEpoch: -1}
+			h.node.Fetch(r, func(r engine.FetchResponse) { got = &r })
+		})
+		h.w.until(func() bool { return got != nil }, "answer to a fetch")
+		return got.Err == engine.None && len(got.Batches) > 0
+	}
+	for offset := range end {
+		if !reads(offset) {
+			if h.w.sleep(time.Second); !reads(offset) {
+				offsets = append(offsets, offset)
+			}
+		}
+	}
+	return offsets
+}
+
+// TestARecoveryKeepsTheSegmentsThatAreLeft damages the files of an only replica. A segment has three records, and the
+// newest record is only in the journal.
+func TestARecoveryKeepsTheSegmentsThatAreLeft(t *testing.T) {
+	for name, c := range map[string]struct {
+		damage func(h *host, segments []string)
+		lost   []int64
+	}{
+		"missing":  {func(h *host, s []string) { h.disk.LoseEntry(s[1]) }, []int64{3, 4, 5}},
+		"cut off":  {func(h *host, s []string) { h.disk.LoseEnd(s[1], 3000) }, []int64{5}},
+		"the last": {func(h *host, s []string) { h.disk.LoseEnd(s[len(s)-1], 1050) }, []int64{recordsInA - 1}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withRecords(t, 3, 3)
+			h := w.nodes[2]
+			w.writeSegments(groupOfA)
+			segments := h.filesOfA(".log")
+			w.produce("a", 0, "newest")
+			h.crash()
+			c.damage(h, segments)
+			h.start()
+			if r := w.onlyRecovery(); r.Copy.End != recordsInA || len(r.Damaged) != 1 {
+				t.Errorf("the plan is %+v", r)
+			}
+			w.recoverAll()
+			end := w.produce("a", 0, "later") + 1
+			for range 2 {
+				w.sleep(5 * time.Second)
+				if got := h.unreadable(end); end != recordsInA+2 || !slices.Equal(got, c.lost) {
+					t.Fatalf("the log ends at %d, and lacks %v", end, got)
+				}
+				w.writeSegments(groupOfA)
+				w.restartAll()
+			}
+			w.move(groupOfA, 1, 3)
+			w.waits(`"adapter delete-records a 0 `)
+		})
+	}
+}
+
+func TestARecoveryRebuildsALogWithoutACheckpoint(t *testing.T) {
+	w := withRecords(t, 7, 5, 6, 7)
+	w.writeSegments(groupOfA)
+	last := w.nodes[6]
+	w.nodes[4].crash()
+	w.nodes[5].crash()
+	last.crash()
+	last.losesCheckpointOfA()
+	last.start()
+	w.nodes[4].getsNewDisk()
+	w.nodes[5].getsNewDisk()
+	if r := w.onlyRecovery(); r.Copy.Node != last.id {
+		t.Errorf("the plan is %+v", r)
+	}
+	w.recoverAll()
+	w.inSyncOn(groupOfA, 3)
+	w.move(groupOfA, 5)
+	w.endsWhole(5)
+}
+
+// TestATakeoverRebuildsALogWithoutACheckpoint takes over before and after the node has noticed the damage.
+func TestATakeoverRebuildsALogWithoutACheckpoint(t *testing.T) {
+	for _, noticed := range []bool{false, true} {
+		w := withRecords(t, 3, 1, 2, 3)
+		w.writeSegments(groupOfA)
+		w.eachOther(nil, (*host).crash)
+		last := w.nodes[0]
+		last.losesCheckpointOfA()
+		if noticed {
+			last.start()
+			w.sleep(10 * time.Second)
+			last.crash()
+		}
+		sure := errors.New("not sure")
+		if r, err := last.takeOver(sure); !errors.Is(err, sure) || !slices.Contains(r.Lacks(), "a/0") {
+			t.Fatalf("noticed %v: %+v, %v", noticed, r, err)
+		}
+		if _, err := last.takeOver(nil); err != nil {
+			t.Fatal(err)
+		}
+		last.start()
+		w.sleep(10 * time.Second)
+		w.recoverAll()
+		w.until(func() bool { return slices.Equal(last.node.Status(groupOfA).ISR, []env.NodeID{1}) }, "a leader")
+		if got := len(w.records("a", 0)); got < recordsInA {
+			t.Errorf("noticed %v: %d of %d records are left", noticed, got, recordsInA)
+		}
+	}
+}
