@@ -401,3 +401,30 @@ func TestARecoveryReadsEveryRecord(t *testing.T) {
 		t.Errorf("the damage was accepted, but: %v", err)
 	}
 }
+
+// TestAPartitionThatIsAddedAgainGetsLaterEpochs loses a partition with a takeover, and adds it again. The topic keeps
+// its id, so Kafka's clients would ignore a leader with an earlier epoch.
+func TestAPartitionThatIsAddedAgainGetsLaterEpochs(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	w.administer(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 3})
+	w.produce("t", 0, "before")
+	w.sleep(2 * time.Second)
+	w.eachOther(nil, (*host).crash)
+	var lost int32
+	for _, h := range w.nodes[:2] {
+		if _, err := h.takeOver(nil); err != nil {
+			t.Fatal(err)
+		}
+		h.start()
+		w.administer(metadata.AddPartitions{Name: "t", Total: 2})
+		w.produce("t", 1, "added")
+		epoch := h.node.Metadata([]string{"t"}).Partitions[1].LeaderEpoch
+		if epoch <= lost {
+			t.Errorf("epoch %d follows epoch %d", epoch, lost)
+		}
+		lost = epoch
+		h.crash()
+	}
+}

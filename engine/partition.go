@@ -111,6 +111,10 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 	}
 	if n.managed != nil {
 		config.Wish = p.wish
+		if p.spec.Group != metadataGroup {
+			// A takeover may have lost an earlier partition with this name, whose leader epochs clients remember.
+			config.FirstTerm = n.managed.home.replica.TakeOverTerm()
+		}
 	}
 	p.replica, p.arrears = replica.New(config), arrears{}
 	n.needTicks(p)

@@ -25,7 +25,8 @@ type campaigning struct {
 	newer     bool          // a campaign is planned because this replica has a newer log than a candidate
 	// firstRepeats is the number of repeated campaigns for a new group (first_election.go).
 	firstRepeats int
-	firstLost    bool // the first voter of this new group has lost its replica (first_election.go)
+	firstTerm    uint64 // the term in which this replica has begun (first_election.go)
+	firstLost    bool   // the first voter of this new group has lost its replica (first_election.go)
 
 	unsavedVote *raftpb.Message // the newest vote, while it waits for the journal (election_writes.go)
 	votedAt     time.Duration

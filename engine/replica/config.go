@@ -109,6 +109,8 @@ type Config struct {
 	Opens   uint64 // how many replicas of this group the process has opened before
 	// Created means that this process has just created the replica, so no process has run it before.
 	Created bool
+	// FirstTerm is the term in which a new group begins. All members get the same one. It may be 0.
+	FirstTerm uint64
 	// Begun reports whether the node takes part in its cluster. Until then, the first voter of a new group puts off its
 	// campaign. It may be nil.
 	Begun func() bool

@@ -19,8 +19,19 @@ import (
 const firstVoterWait = 3 * time.Second
 
 // isNewGroup reports whether this is a new group of a managed cluster. A group counts as new if
-// this replica is in term 0 and has an empty log.
-func (r *Replica) isNewGroup() bool { return r.term == 0 && r.lastIndex == 0 && r.cfg.Wish != nil }
+// this replica is still in its first term and has an empty log.
+func (r *Replica) isNewGroup() bool {
+	return r.term == r.campaign.firstTerm && r.lastIndex == 0 && r.cfg.Wish != nil
+}
+
+// enterFirstTerm moves a first member of a new group from term 0 to Config.FirstTerm. That needs no write, because
+// nobody votes or leads in this term.
+func (r *Replica) enterFirstTerm() {
+	if _, member := r.members.Member(r.cfg.Self); member && r.isNewGroup() {
+		r.campaign.firstTerm = r.cfg.FirstTerm
+		r.term = r.cfg.FirstTerm
+	}
+}
 
 // campaignAsFirstVoter plans a campaign if this replica is the first voter of a new group.
 func (r *Replica) campaignAsFirstVoter() {
@@ -51,7 +62,7 @@ const (
 
 // campaignsForNewGroup reports whether this replica is the first voter of a new group and asks for
 // votes. If so, it also plans to ask again soon. The other nodes create their replicas at the same
-// time, and a request that arrives before that is lost. The term stays 0 until a majority would
+// time, and a request that arrives before that is lost. The term stays the same until a majority would
 // vote for this replica, so the repetitions disturb nobody.
 func (r *Replica) campaignsForNewGroup() bool {
 	c := &r.campaign

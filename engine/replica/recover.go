@@ -155,11 +155,12 @@ func (r *Replica) startRaft() error {
 	r.view.SetApplied(r.applied)
 	r.view.SetConfState(r.members.ConfState())
 	r.view.SetSnapshot(r.latestSnapshot)
+	r.enterFirstTerm()
 	rn, err := raft.NewRawNode(&raft.Config{
 		ID:                        uint64(r.cfg.Self),
 		ElectionTick:              r.cfg.ElectionTicks,
 		HeartbeatTick:             1,
-		Storage:                   storage{View: r.view, commit: r.commit},
+		Storage:                   storage{View: r.view, term: r.term, commit: r.commit},
 		Applied:                   r.applied,
 		AsyncStorageWrites:        true,
 		MaxSizePerMsg:             uint64(r.cfg.MaxMessageBytes),
@@ -184,11 +185,11 @@ func (r *Replica) startRaft() error {
 	return nil
 }
 
-// storage gives raft the log in the journal, with one change: the commit index is never below the
-// applied index. Otherwise raft would panic when it starts.
+// storage gives raft the log in the journal, with two changes. The commit index is never below the
+// applied index, or raft would panic when it starts. And a new group begins in its first term.
 type storage struct {
 	*journal.View
-	commit uint64
+	term, commit uint64
 }
 
 // InitialState implements raft.Storage.
@@ -197,6 +198,7 @@ func (s storage) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	term, vote, commit := hs.GetTerm(), hs.GetVote(), max(hs.GetCommit(), s.commit)
-	return &raftpb.HardState{Term: &term, Vote: &vote, Commit: &commit}, cs, nil
+	return &raftpb.HardState{
+		Term: new(max(hs.GetTerm(), s.term)), Vote: new(hs.GetVote()), Commit: new(max(hs.GetCommit(), s.commit)),
+	}, cs, nil
 }

@@ -41,3 +41,12 @@ func termAfter(known uint64, wallNs int64) (uint64, error) {
 	}
 	return lap + uint64(clock)%termLap, nil
 }
+
+// TakeOverTerm returns the term with which the group has continued after its last takeover, or 0. All members know it,
+// because the replica ids since then are counted from that term.
+func (r *Replica) TakeOverTerm() uint64 {
+	if term := uint64(r.members.Next / takeOverIDs); term >= unseenTerms {
+		return term
+	}
+	return 0 // the ids of release 0.8.0 do not tell the term
+}
