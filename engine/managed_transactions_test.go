@@ -453,3 +453,20 @@ func TestNothingWaitsForAPermitAtALeaderThatWasCutOff(t *testing.T) {
 		t.Errorf("after %v, the answer is %+v", took, a)
 	}
 }
+
+// TestARecoveredSingleNodeRepeatsNoProducer recovers a directory that needs no other node. It may be a backup, so the
+// next epoch of the producer may belong to an instance that still runs.
+func TestARecoveredSingleNodeRepeatsNoProducer(t *testing.T) {
+	w := newManaged(t, 1, nil)
+	w.formatAndStart()
+	w.active(1)
+	before := w.transactor().id
+	w.nodes[0].crash()
+	if _, err := w.nodes[0].takeOver(nil); err != nil {
+		t.Fatal(err)
+	}
+	w.nodes[0].start()
+	if after := w.transactor().id; after.ID == before.ID {
+		t.Errorf("producer %v is followed by %v", before, after)
+	}
+}

@@ -310,7 +310,7 @@ func partitionName(topic string, number int32) string { return fmt.Sprintf("%s/%
 // the next attempt skips the partitions that can already continue alone.
 func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 	for i, p := range n.replicated {
-		if c := &r.Copies[i]; c.Usable && !c.Stands {
+		if c := &r.Copies[i]; c.Usable && (!c.Stands || p.givesOutIDs()) {
 			if err := p.replica.ReadRest(t); err != nil {
 				return fmt.Errorf("engine: the end of group %d cannot be read: %w", p.spec.Group, err)
 			}
@@ -323,7 +323,7 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 		var err error
 		switch {
 		case !c.Usable:
-		case c.Stands && (n.managed == nil || p != n.managed.home):
+		case c.Stands && !p.givesOutIDs():
 			err = p.replica.RaiseTerm(t)
 		default:
 			c.Replica, err = p.replica.TakeOver(t, p.sole(r, c))
@@ -333,6 +333,12 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 		}
 	}
 	return nil
+}
+
+// givesOutIDs reports whether the group counts the ids of topics or the epochs of producers. It must then know of a
+// takeover even if it needs no other node, because the directory may be a backup.
+func (p *partition) givesOutIDs() bool {
+	return p.spec.Groups || (p.node.managed != nil && p == p.node.managed.home)
 }
 
 // sole returns the parameters with which a group continues on this node alone.
