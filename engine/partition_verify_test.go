@@ -228,10 +228,20 @@ func TestAMoveWaitsUntilTheNodeThatStaysIsUpgraded(t *testing.T) {
 func TestNoMoveToFewerReplicasBeginsWhileAnOldNodeCouldLead(t *testing.T) {
 	w, old := withOldNode(t, announce.RevisedCommands)
 	created := w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3}).(metadata.TopicCreated)
-	r := w.try(metadata.Reassign{Moves: []metadata.Move{{Group: created.First, Nodes: []env.NodeID{old.id}}}})
-	if r.Err == engine.None || !strings.Contains(r.Text, "upgrade it first") {
-		t.Errorf("the answer is %+v", r)
+	single := w.administer(metadata.CreateTopic{Name: "b", Placement: [][]env.NodeID{{old.id}}}).(metadata.TopicCreated)
+	refuses := func(c metadata.Command) {
+		t.Helper()
+		if r := w.try(c); r.Err == engine.None || !strings.Contains(r.Text, "upgrade it first") {
+			t.Errorf("the answer to %+v is %+v", c, r)
+		}
 	}
+	fewer := metadata.Reassign{Moves: []metadata.Move{{Group: created.First, Nodes: []env.NodeID{old.id}}}}
+	refuses(fewer)
+	old.crash() // it may come back at any time
+	w.sleep(10 * time.Second)
+	refuses(fewer)
+	w.administer(metadata.Reassign{Moves: []metadata.Move{{Group: single.First, Nodes: []env.NodeID{1, 2, 3}}}})
+	refuses(metadata.CancelReassign{Groups: []env.GroupID{single.First}})
 }
 
 // TestANewQuestionJoinsAVerification gives each question to a slow node another id, as if from a new leader.
