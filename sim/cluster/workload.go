@@ -35,7 +35,8 @@ type Workload interface {
 
 // Judge is an optional interface of a Workload for a state machine other than the log. It is the
 // oracle of that state machine. Its method is called at the end of the run, when the cluster has
-// recovered from all faults and all replicas are equal.
+// recovered from all faults and all replicas are equal. It is not called if faults have provably
+// destroyed a group, because it could not tell which of its findings that explains.
 type Judge interface {
 	Judge() []checker.Violation
 }
