@@ -221,9 +221,13 @@ func (p *PartitionStatus) remedy(r *ReplicaStatus) string {
 	if end == 0 || r.Node != p.Leader {
 		return ""
 	}
+	first := ""
+	if len(p.ISR) < p.MinISR {
+		first = ", which is refused until you lower min.insync.replicas"
+	}
 	return fmt.Sprintf(`; no new replica can copy them: unless a node that is down has them, save what can be read, `+
-		`and give up all records before offset %d with "adapter delete-records %s %d %d"`,
-		end, p.Topic, p.Partition, end)
+		`and give up all records before offset %d with "adapter delete-records %s %d %d"%s`,
+		end, p.Topic, p.Partition, end, first)
 }
 
 func (s *Status) settingTable() Section {
