@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
@@ -126,5 +127,48 @@ func TestAnOldCopyIsKilledWhileItEnds(t *testing.T) {
 		if len(two.led())+len(three.led()) > 0 {
 			t.Fatalf("killed after operation %d: a node without the record leads its partition", n)
 		}
+	}
+}
+
+// TestANodeThatWasGivenUpKeepsItsRecords lets a node learn that the cluster has continued without it. The operator
+// recovers this node instead, and the first attempt is interrupted after it has begun a new journal file.
+func TestANodeThatWasGivenUpKeepsItsRecords(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
+	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3})
+	w.produce("a", 0, "kept")
+	w.sleep(2 * time.Second)
+	for _, h := range w.nodes {
+		h.crash()
+	}
+	wrong := w.nodes[0]
+	right := w.nodes[1]
+	if _, err := wrong.takeOver(nil); err != nil {
+		t.Fatal(err)
+	}
+	wrong.start()
+	right.start()
+	w.until(func() bool { return errors.Is(right.failed, engine.ErrOutdated) }, "a node that finds itself outdated")
+	wrong.crash()
+	right.crash()
+
+	e := right.env()
+	var stop func()
+	right.do(func() {
+		stop = engine.TakeOver(e, w.config(right.id), func(engine.Remains) error { return nil },
+			func(_ engine.Remains, err error) { t.Errorf("the recovery has ended early: %v", err) })
+	})
+	w.sleep(replica.TakeOverPause / 2)
+	stop()
+	right.crash()
+
+	remains, err := right.takeOver(nil)
+	if err != nil || len(remains.Copies) != 2 || remains.Copies[1].End != 1 {
+		t.Fatalf("there is %+v, %v", remains.Copies, err)
+	}
+	right.start()
+	if got := w.records("a", 0); len(got) == 0 || got[0] != "kept" {
+		t.Errorf("what is left: %q", got)
 	}
 }
