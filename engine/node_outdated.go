@@ -103,9 +103,6 @@ func (n *Node) endAsOldCopy(proof string, mayReturn bool) {
 	n.outdated = true
 	err := fmt.Errorf("%w: %s, so the promises that it made in between are lost; move the directory away, and format the node again to replace its disk", ErrOutdated, proof)
 	n.tasks.Go("outdated", func(t *env.Task) {
-		if !mayReturn {
-			n.keepForTakeOver(t)
-		}
 		for fenced := -1; fenced != len(n.replicated); { // an update that is under way may add replicas
 			fenced = len(n.replicated)
 			n.fenceAll(t, err)
@@ -121,22 +118,6 @@ func (n *Node) endAsOldCopy(proof string, mayReturn bool) {
 		}
 		n.fail(err)
 	})
-}
-
-// keepForTakeOver silences the replicas of a node that was given up, and puts what they have applied into checkpoints.
-// An operator may still choose this node instead, and the journal soon drops the entries of fenced replicas.
-func (n *Node) keepForTakeOver(t *env.Task) {
-	all := slices.Clone(n.replicated)
-	for _, p := range all {
-		if p.serves() {
-			p.replica.Retire()
-		}
-	}
-	for _, p := range all {
-		if p.serves() && !p.ended {
-			_ = n.checkpoint(t, p) // the node must end in any case, and TakeOver reports what is missing
-		}
-	}
 }
 
 // fenceAll fences all replicas at once, and waits until that is durable.

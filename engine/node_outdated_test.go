@@ -131,7 +131,7 @@ func TestAnOldCopyIsKilledWhileItEnds(t *testing.T) {
 }
 
 // TestANodeThatWasGivenUpKeepsItsRecords lets a node learn that the cluster has continued without it. The operator
-// recovers this node instead, and the first attempt is interrupted after it has begun a new journal file.
+// recovers this node instead, and the first attempt is interrupted before it has made any checkpoint.
 func TestANodeThatWasGivenUpKeepsItsRecords(t *testing.T) {
 	w := newManaged(t, 3, nil)
 	w.formatAndStart()

@@ -316,8 +316,6 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 			}
 		}
 	}
-	// The directory may be a snapshot. A lost node that returns and knows better must not stop this one.
-	t.Await(n.journal.Disown)
 	for i, p := range slices.Backward(n.replicated) {
 		c := &r.Copies[i]
 		var err error
@@ -332,6 +330,9 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 			return fmt.Errorf("engine: group %d cannot continue alone: %w", p.spec.Group, err)
 		}
 	}
+	// The directory may be a snapshot. A lost node that returns and knows better must not stop this one. This comes
+	// last, because it begins a journal file, which releases the entries of replicas that are still fenced.
+	t.Await(n.journal.Disown)
 	return nil
 }
 
