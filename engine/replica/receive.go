@@ -83,7 +83,8 @@ func (r *Replica) step(sender env.ReplicaID, m *raftpb.Message) {
 	// Raft refuses only a response whose sender is not a member in raft's view: the sender was
 	// removed, or its addition is not applied yet. Such a response can be ignored.
 	_ = r.rn.Step(m)
-	if sender == r.leader {
+	// A former leader asks for the vote of a learner that has missed its promotion. That is no sign of a leader.
+	if sender == r.leader && m.GetType() != raftpb.MsgPreVote {
 		r.leaderHeardAt = r.now()
 	}
 	if sender == r.campaign.suspect.leader {

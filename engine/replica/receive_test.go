@@ -340,3 +340,15 @@ func TestInSyncSetWithBytesLeftOver(t *testing.T) {
 		}
 	}
 }
+
+// TestAFormerLeaderThatCampaignsCountsAsSilent checks the time by which a learner notices that it has no leader.
+func TestAFormerLeaderThatCampaignsCountsAsSilent(t *testing.T) {
+	w := newWorld(t, 101)
+	w.followLeader(102)
+	w.step(message(raftpb.MsgHeartbeat, 102, 101, 5))
+	w.run(time.Minute) // without ticks, a voter keeps its leader as a learner does
+	w.step(message(raftpb.MsgPreVote, 102, 101, 6))
+	if silent := w.r.LeaderSilentFor(); w.r.Leader() != 2 || silent < time.Minute {
+		t.Errorf("the leader on node %d has been silent for %v", w.r.Leader(), silent)
+	}
+}

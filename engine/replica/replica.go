@@ -150,6 +150,7 @@ func (r *Replica) Leader() env.NodeID { return r.nodeOf(r.leader) }
 func (r *Replica) LeaderOfTerm() env.NodeID { return r.nodeOf(r.termLeader) }
 
 // LeaderSilentFor returns for how long the replica has got no message and no shared heartbeat of its leader.
+// Requests for a pre-vote do not count, because their sender has ceased to lead.
 func (r *Replica) LeaderSilentFor() time.Duration { return r.now() - r.leaderHeardAt }
 
 // Leading reports whether this replica is the leader and has applied an entry of its own term.
