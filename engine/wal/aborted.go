@@ -2,6 +2,7 @@ package wal
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -71,7 +72,10 @@ func (l *Log) aborting(from, to int64) (found []*segment) {
 func (l *Log) loadAborted(t *env.Task, segments []*segment, from, to int64) (all []Aborted, err error) {
 	for _, s := range segments {
 		release := l.hold(s)
-		x, err := l.indexOf(t, s)
+		x := l.abortedAround(t, s, from)
+		if x == nil {
+			x, err = l.indexOf(t, s)
+		}
 		if err == nil {
 			all = x.abortedIn(all, from, to)
 		}
@@ -120,7 +124,15 @@ func (l *Log) ReadCommitted(memory Memory, offset, limit int64, maxBytes int, do
 			finish(batches, nil, err)
 			return
 		}
-		l.findAborted(offset, record.End(batches), func(aborted []Aborted, err error) { finish(batches, aborted, err) })
+		l.findAborted(offset, record.End(batches), func(aborted []Aborted, err error) {
+			if errors.Is(err, ErrDamaged) {
+				if plain := beforeTransactions(batches); len(plain) > 0 {
+					finish(plain, nil, nil)
+					return
+				}
+			}
+			finish(batches, aborted, err)
+		})
 	})
 }
 
