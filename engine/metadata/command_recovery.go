@@ -42,6 +42,10 @@ func (c PlaceAlone) apply(t *transaction) (Answer, *Error) {
 	}
 	t.unjudged = true
 	next := p.withTarget(nodes, t.index)
+	if p.Settled != 0 { // the recovered log may be shorter, so that its next configurations have lower indexes
+		next = new(*next)
+		next.Settled = 0
+	}
 	if next != p {
 		t.putPartition(p, next)
 	}

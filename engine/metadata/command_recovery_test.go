@@ -37,3 +37,21 @@ func TestSkippedIDsAreNotGivenOut(t *testing.T) {
 		t.Errorf("the new topic is %+v", got)
 	}
 }
+
+// A recovery may continue from a copy that ends before the configuration that was reported last.
+func TestAMoveEndsAfterARecoveryFromAShorterLog(t *testing.T) {
+	c := newCluster(t, "", "", "")
+	c.do(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1}}})
+	g := c.Topic("t").Group(0)
+	move := func(configIndex uint64, nodes ...env.NodeID) {
+		c.do(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: nodes}}})
+		version := c.Partition(g).WishVersion
+		c.do(metadata.Settled{Group: g, Nodes: nodes, ConfigIndex: configIndex, WishVersion: version})
+		if c.Partition(g).Moving() {
+			t.Fatalf("the move to %v has not ended with the configuration %d", nodes, configIndex)
+		}
+	}
+	move(100, 1, 2)
+	c.do(metadata.PlaceAlone{Group: g, Node: 2})
+	move(50, 2, 3)
+}

@@ -36,7 +36,7 @@ type Partition struct {
 	// order.
 	Tried []env.NodeID
 	// Settled is the index, in the group's own log, of the configuration that the group reported
-	// last. It is 0 before the first report.
+	// last. It is 0 before the first report, and after a recovery.
 	Settled uint64
 	// Dropped is only for a topic that is being deleted. It lists the nodes that have deleted their
 	// replica or were removed from the cluster, in ascending order.
