@@ -34,8 +34,11 @@ type exercise struct {
 	focus   string   // the topic that most commands are about
 	topics  int      // how many names of topics were used
 	backup  *backup  // the newest copy of a data directory, or nil
-	offline bool     // all nodes are stopped for a recovery, and no damage strikes
+	offline bool     // the operator has stopped the clients and some nodes, and no damage strikes
 	ledNs   sim.Time // when the operator has last seen a controller, or a node that is down
+	groups  int      // how many names of consumer groups and transactional ids were used
+	open    *transaction
+	demands map[string][]int64 // by topic, each min.insync.replicas that the operator has sent; 0 stands for none
 	ops     OpCounts
 	lost    int // acknowledged records that are lost without an excuse
 	excused int // those whose copies were destroyed
@@ -58,7 +61,7 @@ func runExercise(s Schedule, o Options) *Result {
 	}
 	c.probes = probes.New(len(c.hosts), c.clients(), nil)
 	c.judge = judge.New(c.known, c.found, c.probes, o.OnEvent)
-	x := &exercise{Cluster: c, ledger: judge.NewLedger(c.judge)}
+	x := &exercise{Cluster: c, ledger: judge.NewLedger(c.judge), demands: map[string][]int64{}}
 	for _, h := range c.hosts {
 		x.sites = append(x.sites, &site{host: h, used: !h.Absent(), member: !h.Absent()})
 	}
@@ -70,7 +73,10 @@ func runExercise(s Schedule, o Options) *Result {
 	r.Unrecoverable = c.proof
 	r.Probes = c.probed(nil)
 	r.Metrics = Metrics{DataLoss: x.lost, ExcusedLoss: x.excused}
-	r.Concerned = []string{judge.OracleRecordsKept, judge.OracleLeaderEpochs, judge.OracleProducerIDs}
+	r.Concerned = []string{
+		judge.OracleRecordsKept, judge.OracleLeaderEpochs, judge.OracleProducerIDs, judge.OracleStaysAborted,
+		judge.OracleMinISRKept,
+	}
 	return r
 }
 
@@ -108,13 +114,15 @@ func (x *exercise) enter() {
 	}})
 }
 
-// othersServe reports whether some other node serves with the metadata.
+// othersServe reports whether some other node serves with the metadata, and is going to stay.
 func (x *exercise) othersServe(s *site) bool {
-	return slices.ContainsFunc(x.members(), func(o *site) bool { return o != s && o.Serves() && x.registered(o) })
+	return slices.ContainsFunc(x.members(), func(o *site) bool {
+		return o != s && !o.forced && o.Serves() && x.registered(o)
+	})
 }
 
 // anyDamage allows all damage that nodes can detect. It only spares the journal and the metadata of the last node that
-// has them, because nothing would be left to judge.
+// has them, because nothing would be left to judge, and single files of unreplicated partitions, which nothing repairs.
 type anyDamage struct {
 	*atlas
 	x *exercise
@@ -123,7 +131,13 @@ type anyDamage struct {
 func (a anyDamage) Allows(m *world.Machine, file string) bool {
 	s := a.x.sites[m.ID-1]
 	_, group := schedule.AreaOf(file)
-	return s.member && !s.Blank && !a.x.offline && (group > view.MetadataGroup || a.x.othersServe(s))
+	if a.x.state == nil || a.x.offline {
+		return false
+	}
+	if p := a.x.state.Partition(group); p != nil && p.Unreplicated {
+		return false
+	}
+	return s.member && !s.Blank && (group > view.MetadataGroup || a.x.othersServe(s))
 }
 
 // anyMembers returns the targets of a fault with a role. The nodes change, so any role stands for random ones.
@@ -228,6 +242,8 @@ func (t exerciseTracer) Trace(e env.Event) {
 	switch {
 	case e.Kind == env.EventApply && e.Group == view.MetadataGroup:
 		x.follow(s)
+	case e.Kind == env.EventBooted:
+		t.p.Announced = e.Incarnation()
 	case e.Kind == env.EventFenced:
 		x.world.Mark(Mark{Kind: MarkFenced, Node: uint64(s.ID), Group: uint64(e.Group), Text: e.Text})
 	}
@@ -262,9 +278,16 @@ func (x *exercise) followAll() {
 func (x *exercise) leader(g env.GroupID) (leader *site) {
 	var term uint64
 	for _, s := range x.sites {
-		if s.member && s.Serves() && s.process.node.Leads(g) && s.process.node.Replica(g).Term() > term {
+		if !s.member || !s.Serves() {
+			continue
+		}
+		r := s.process.node.Replica(g)
+		if r == nil && s.Status(g).State == engine.StateServing { // the partition is unreplicated
+			return s
+		}
+		if s.process.node.Leads(g) && r.Term() > term {
 			leader = s
-			term = s.process.node.Replica(g).Term()
+			term = r.Term()
 		}
 	}
 	return leader
@@ -333,7 +356,7 @@ func (x *exercise) tryAnything() {
 	steps := x.steps(sim.NewRand(x.Schedule.Seed, "habits", 0))
 	for i := uint64(0); x.Now() < x.Schedule.DurationNs && !x.over(); i++ {
 		x.draw = sim.NewRand(x.Schedule.Seed, "operator", i)
-		if x.state == nil || len(x.liveTopics()) > 0 {
+		if x.state == nil || len(x.logs()) > 0 {
 			oneOf(x.draw, steps...)()
 		} else {
 			x.createTopic()

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -16,6 +17,8 @@ import (
 // tend does what the manual and the status advise.
 func (x *exercise) tend() {
 	x.tendNodes()
+	x.tendDifferences()
+	x.tendUnreplicated()
 	plan := x.plan()
 	x.tendMetadata(&plan)
 	for _, listed := range plan.Partitions {
@@ -23,6 +26,18 @@ func (x *exercise) tend() {
 			if r.Group == listed.Group {
 				x.recoverPartition(&r)
 			}
+		}
+	}
+}
+
+// tendUnreplicated deletes the unreplicated topics that have lost a partition with its disk.
+func (x *exercise) tendUnreplicated() {
+	for _, p := range x.partitions() {
+		s := x.sites[p.Wish[0]-1]
+		lost := p.Unreplicated && s.used && (!s.member || (s.Damage.Node && s.Serves()))
+		if b := x.book(p); lost && b != nil && x.leader(p.Group) == nil {
+			x.ledger.DeletesTopic(b.Topic)
+			x.administer(metadata.DeleteTopic{Name: b.Topic})
 		}
 	}
 }
@@ -75,7 +90,7 @@ func separates(f *Fault) bool { return f.Kind == Partition || f.Kind == OneWay |
 // recoverPartition follows the advice for a partition that cannot elect a leader, and sometimes does so twice.
 func (x *exercise) recoverPartition(r *engine.Recovery) {
 	p := x.state.Partition(r.Group)
-	if p == nil || len(r.Awaits) > 0 || x.survives(p) {
+	if p == nil || x.book(p) == nil || len(r.Awaits) > 0 || x.survives(p) {
 		return
 	}
 	if r.Copy.Node == 0 {
@@ -86,12 +101,15 @@ func (x *exercise) recoverPartition(r *engine.Recovery) {
 		return
 	}
 	s := x.sites[r.Copy.Node-1]
-	x.ledger.Recovers(x.book(p), s.Host, r.Copy.End)
 	for range oneOf(x.draw, 1, 1, 2) {
+		undo := x.ledger.Recovers(x.book(p), s.Host, r.Copy.End)
 		x.tell("recovers %s/%d on node %d, up to offset %d", r.Topic, r.Partition, s.ID, r.Copy.End)
 		err, _ := ask(x, s, func(n *engine.Node, done func(error)) { n.RecoverPartition(*r, done) })
 		if err != nil {
 			x.tell("is refused: %v", err)
+		}
+		if errors.Is(err, engine.ErrPlanOutdated) {
+			undo()
 		}
 	}
 }

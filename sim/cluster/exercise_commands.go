@@ -46,6 +46,7 @@ func (x *exercise) steps(draw *sim.Rand) (steps []func()) {
 		{2, x.addNode},
 		{4, x.retireNode},
 		{2, x.restartAll},
+		{1, x.restoreIntoCluster},
 	} {
 		steps = append(steps, slices.Repeat([]func(){one.step}, one.weight*oneOf(draw, 0, 1, 1, 2))...)
 	}
@@ -56,34 +57,70 @@ func (x *exercise) steps(draw *sim.Rand) (steps []func()) {
 	if draw.Chance(1, 3) {
 		steps = append(steps, x.removeByForce)
 	}
+	if draw.Chance(1, 4) {
+		steps = append(steps, x.forkHistory, x.forkHistory)
+	}
+	// The first group brings many partitions, which make a run expensive.
+	if draw.Chance(1, 4) {
+		steps = append(steps, slices.Repeat([]func(){x.transact, x.transact, x.transact, x.deleteOffset}, 5)...)
+		steps = append(steps, x.abortTransaction, x.abortTransaction)
+	}
 	return append(steps, slices.Repeat([]func(){x.tend}, 1+len(steps)/6)...)
 }
 
 // rarely reports whether the operator makes a mistake.
 func (x *exercise) rarely() bool { return x.draw.Chance(1, 12) }
 
-// administer sends a command, and repeats it a few times unless it is executed or refused. It reports whether it was
-// executed.
-func (x *exercise) administer(c metadata.Command) bool {
+// outcome is what the operator knows about a command.
+type outcome int
+
+const (
+	executed outcome = iota
+	refused
+	undecided // it may have been executed, or may still be
+)
+
+// outcomeOf returns the outcome of a command from its last answer, and from whether an attempt has had no clear one.
+func outcomeOf(last engine.Code, unsure bool) outcome {
+	switch {
+	case unsure || last.Transient():
+		return undecided
+	case last == engine.None:
+		return executed
+	default:
+		return refused
+	}
+}
+
+// administer sends a command, and reports whether it is known to be executed.
+func (x *exercise) administer(c metadata.Command) bool { return x.insist(c) == executed }
+
+// insist sends a command, and repeats it a few times unless it is executed or refused.
+func (x *exercise) insist(c metadata.Command) outcome {
+	unsure := false
+	x.noteDemand(c)
 	r := engine.AdminResponse{Err: engine.NotController}
 	for try := 0; try < 3 && r.Err.Transient(); try++ {
 		to := x.leader(view.MetadataGroup)
+		send := (*engine.Node).Administer
 		if to == nil || (try == 0 && x.rarely()) {
+			send = oneOf(x.draw, send, (*engine.Node).AskController)
 			to = oneOf(x.draw, x.members()...)
 		}
 		var answered bool
 		r, answered = ask(x, to, func(n *engine.Node, done func(engine.AdminResponse)) {
-			n.Administer(c, operatorPatience, done)
+			send(n, c, operatorPatience, done)
 		})
 		if !answered {
 			r.Err = engine.RequestTimedOut
 		}
 		if r.Err.Transient() {
+			unsure = true
 			x.sleep(operatorPause)
 		}
 	}
 	x.tell("has sent %T%+v: %v %s", c, c, r.Err, r.Text)
-	return r.Err == engine.None
+	return outcomeOf(r.Err, unsure && r.Err != engine.None)
 }
 
 // liveTopics returns the topics that are not being deleted.
@@ -102,6 +139,16 @@ func (x *exercise) partitions() (all []*metadata.Partition) {
 		all = slices.AppendSeq(all, x.state.Partitions(t))
 	}
 	return all
+}
+
+// logs returns the partitions that store records, and not consumer groups.
+func (x *exercise) logs() []*metadata.Partition {
+	return slices.DeleteFunc(x.partitions(), x.storesGroups)
+}
+
+func (x *exercise) storesGroups(p *metadata.Partition) bool {
+	t := x.state.TopicByID(p.Topic)
+	return t != nil && t.Groups
 }
 
 // topic returns the topic for a command. Mostly it is that of the last one.
@@ -172,7 +219,7 @@ func (x *exercise) placement(partitions int) (all [][]env.NodeID) {
 }
 
 func (x *exercise) createTopic() {
-	if len(x.partitions()) >= 2*mostPartitions/3 { // the others are for addPartitions
+	if len(x.logs()) >= 2*mostPartitions/3 { // the others are for addPartitions
 		return
 	}
 	x.topics++
@@ -181,6 +228,10 @@ func (x *exercise) createTopic() {
 		Name: x.focus, Token: uint64(x.topics),
 		Partitions: oneOf[int32](x.draw, 1, 1, 2, 3), Factor: int32(x.replicas()),
 		Configs: []metadata.Setting{{Key: metadata.LagMs, Value: x.Schedule.Engine.ISRLagNs / million}},
+	}
+	if x.draw.Chance(1, 8) {
+		c.Unreplicated = true
+		c.Factor = 1
 	}
 	if c.Placement = x.placement(int(c.Partitions)); c.Placement != nil {
 		c.Partitions = 0
@@ -236,7 +287,7 @@ func (x *exercise) alterTopic() {
 func (x *exercise) addPartitions() {
 	t := x.topic()
 	more := oneOf(x.draw, -1, 0, 1, 1, 1, 1, 2)
-	if len(x.partitions())+more <= mostPartitions {
+	if len(x.logs())+more <= mostPartitions {
 		c := metadata.AddPartitions{Name: t.Name, Total: int32(t.Partitions() + more), Placement: x.placement(more)}
 		x.probes.ReachIf(x.administer(c), probes.TopicGrown)
 	}
@@ -298,7 +349,9 @@ func (x *exercise) deleteRecords() {
 	r := engine.DeleteRecordsRequest{Topic: topic, Partition: p.Number, LeaderEpoch: -1, Offset: 1 << 40}
 	if !x.rarely() {
 		r.Offset = x.draw.Between(0, max(leader.Status(p.Group).HighWatermark, 0))
-		x.ledger.DeletesRecords(x.ledger.Book(topic, p.Number), r.Offset)
+		if !x.storesGroups(p) {
+			x.ledger.DeletesRecords(x.ledger.Book(topic, p.Number), r.Offset)
+		}
 	}
 	x.tell("deletes the records of %s/%d before offset %d", topic, p.Number, r.Offset)
 	ask(x, leader, func(n *engine.Node, done func(engine.DeleteRecordsResponse)) { n.DeleteRecords(r, done) })
@@ -310,6 +363,7 @@ func (x *exercise) changeLeader() {
 	leader := x.leader(p.Group)
 	to := x.node()
 	switch {
+	case leader == nil && x.ledger.Forked: // the choice is up to tendDifferences
 	case leader == nil || x.rarely():
 		s := oneOf(x.draw, x.members()...)
 		err, answered := ask(x, s, func(n *engine.Node, done func(error)) { n.ChooseReplica(p.Group, done) })
@@ -382,10 +436,17 @@ func (x *exercise) retireNode() {
 // removeByForce declares a node lost that may well be working.
 func (x *exercise) removeByForce() {
 	s := oneOf(x.draw, x.members()...)
-	s.forced = true
-	if x.draw.Chance(1, 2) {
-		x.removeLost(s)
-		return
+	if !slices.ContainsFunc(x.members(), func(o *site) bool { return o != s && !o.forced }) {
+		return // nothing would be left to judge
 	}
-	x.probes.ReachIf(x.administer(metadata.RemoveNode{Node: s.ID, Force: true}), probes.NodeGivenUp)
+	before := s.forced
+	s.forced = true
+	var result outcome
+	if x.draw.Chance(1, 2) {
+		result = x.removeLost(s)
+	} else {
+		result = x.insist(metadata.RemoveNode{Node: s.ID, Force: true})
+	}
+	s.forced = before || result != refused
+	x.probes.ReachIf(result == executed, probes.NodeGivenUp)
 }

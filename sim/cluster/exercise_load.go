@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
@@ -29,7 +30,7 @@ func (x *exercise) book(p *metadata.Partition) *judge.Book {
 	return x.ledger.Book(t.Name, p.Number)
 }
 
-// keepWriting writes records to the leaders of all partitions and asks for producer ids, until the faults end.
+// keepWriting writes records, commits offsets and asks for producer ids, until the faults end.
 func (x *exercise) keepWriting(draw *sim.Rand) {
 	rate := x.Schedule.Workload.ProducesPerMinute
 	if x.Healed() || rate == 0 {
@@ -39,8 +40,11 @@ func (x *exercise) keepWriting(draw *sim.Rand) {
 	if x.followAll(); x.state == nil || x.offline {
 		return
 	}
-	if all := x.partitions(); len(all) > 0 {
-		x.write(oneOf(draw, all...), func(engine.Code) {})
+	if logs := x.logs(); len(logs) > 0 {
+		x.write(oneOf(draw, logs...), nil, func(engine.Code) {})
+	}
+	if p := oneOf(draw, append(x.partitions(), nil)...); p != nil && x.storesGroups(p) && draw.Chance(1, 2) {
+		x.commit(p, func(engine.Code) {})
 	}
 	if s := oneOf(draw, x.members()...); draw.Chance(1, 4) {
 		x.call(0, s.ID, clients.OverheadBytes, func(n *engine.Node, reply func(int, func())) {
@@ -52,15 +56,19 @@ func (x *exercise) keepWriting(draw *sim.Rand) {
 	}
 }
 
-// write sends a record to the leader of a partition, if it has one. It calls then() if an answer comes.
-func (x *exercise) write(p *metadata.Partition, then func(engine.Code)) {
+// write sends a record to the leader of a partition, if it has one. It calls then() if an answer comes. The
+// transaction may be nil.
+func (x *exercise) write(p *metadata.Partition, t *transaction, then func(engine.Code)) {
 	leader := x.leader(p.Group)
 	b := x.book(p)
-	if leader == nil {
+	if leader == nil || b == nil {
 		return
 	}
 	sent, batch := x.ledger.Send(b, x.world.TrueClock().Wall()/million)
 	request := engine.ProduceRequest{Topic: b.Topic, Partition: b.Partition, Batch: batch, LeaderEpoch: -1}
+	if t != nil {
+		t.enlist(sent, &request)
+	}
 	x.ops.Unknown++
 	x.call(0, leader.ID, clients.OverheadBytes+len(batch), func(n *engine.Node, reply func(int, func())) {
 		n.Produce(request, func(a engine.ProduceResponse) {
@@ -75,6 +83,19 @@ func (x *exercise) write(p *metadata.Partition, then func(engine.Code)) {
 			reply(clients.OverheadBytes, func() { then(a.Err) })
 		})
 	}, func(error) {})
+}
+
+// probe writes to a partition of any kind, and waits for the answer. The transaction may be nil.
+func (x *exercise) probe(p *metadata.Partition, t *transaction) engine.Code {
+	var answer *engine.Code
+	then := func(code engine.Code) { answer = &code }
+	if x.storesGroups(p) {
+		x.commit(p, then)
+	} else {
+		x.write(p, t, then)
+	}
+	x.world.Until(operatorPatience, func() bool { return answer != nil })
+	return *cmp.Or(answer, new(engine.RequestTimedOut))
 }
 
 // finish heals all machines. With the operator's help the cluster must recover, also after all nodes have restarted.
@@ -101,12 +122,14 @@ func (x *exercise) finish() {
 		}
 		if !whole { // the reads may have found damage
 			x.tend()
+			x.abortHanging()
 			x.sleep(time.Second)
 		}
 		return whole || x.proof != ""
 	})
 	if x.proof == "" {
 		x.lost, x.excused = x.ledger.Close(read)
+		x.checkMinISR()
 	}
 }
 
@@ -195,48 +218,67 @@ func (x *exercise) whyLeaderless(p *metadata.Partition) (why string) {
 // refuses writes to a partition, and says why that fails, or returns "". If the partition cannot have as many replicas
 // as its topic demands, the operator lowers the demand.
 func (x *exercise) refuses(p *metadata.Partition) string {
-	var answer *engine.Code
 	b := x.book(p)
 	short := x.shortOfCopies(p)
-	x.write(p, func(code engine.Code) { answer = &code })
-	x.world.Until(operatorPatience, func() bool { return answer != nil })
-	code := *cmp.Or(answer, new(engine.RequestTimedOut))
+	code := x.probe(p, nil)
 	if code == engine.None {
 		return ""
 	}
-	if code == engine.NotEnoughReplicas && short {
+	if (code == engine.NotEnoughReplicas || b.Topic == engine.GroupTopic) && short {
 		x.lowerMinISR(b.Topic)
 	}
 	return fmt.Sprintf("takes no records: %v", code)
 }
 
-// read reads a partition from its leader. It goes on after an offset that cannot be read.
+// read reads the committed records of a partition from its leader. It goes on after an offset that cannot be read.
 func (x *exercise) read(p *metadata.Partition, b *judge.Book) judge.Reading {
 	read := judge.Reading{}
 	leader := x.leader(p.Group)
 	if leader == nil {
 		return read
 	}
+	if x.storesGroups(p) {
+		return x.readOffsets(leader, b)
+	}
 	s := leader.Status(p.Group)
 	for next := s.LogStart; next < s.HighWatermark; {
 		request := engine.FetchRequest{
 			Topic: b.Topic, Partition: b.Partition, Offset: next, MaxBytes: readBackBytes,
-			LeaderEpoch: -1, Linearizable: true,
+			LeaderEpoch: -1, Linearizable: true, ReadCommitted: b.Transactional,
 		}
 		r, answered := ask(x, leader, func(n *engine.Node, done func(engine.FetchResponse)) { n.Fetch(request, done) })
 		if !answered || (r.Err != engine.None && r.Err != engine.KafkaStorageError) {
 			break
 		}
-		from := next
-		for rec, err := range record.RecordsFrom(next, r.Batches) {
-			if err != nil {
-				x.found.Violate(judge.OracleRecordsKept, fmt.Sprintf("%v serves damaged records: %v", b, err))
-				return read
-			}
-			read.Add(rec.Offset, rec.Value)
-			next = rec.Offset + 1
+		if err := addCommitted(read, next, &r); err != nil {
+			x.found.Violate(judge.OracleRecordsKept, fmt.Sprintf("%v serves damaged records: %v", b, err))
+			break
 		}
-		next = max(next, from+1)
+		next = max(next+1, record.End(r.Batches))
 	}
 	return read
+}
+
+// addCommitted adds the records of a response, from an offset on, except for markers and those that were aborted.
+func addCommitted(read judge.Reading, from int64, r *engine.FetchResponse) error {
+	for batch, err := range record.Batches(r.Batches) {
+		if err != nil {
+			return err
+		}
+		h, err := record.ParseHeader(batch)
+		if err != nil {
+			return err
+		}
+		aborted := slices.ContainsFunc(r.Aborted, func(a wal.Aborted) bool { return a.ProducerID == h.ProducerID })
+		if h.Control() || aborted {
+			continue // each producer has only one transaction
+		}
+		for rec, err := range record.RecordsFrom(from, batch) {
+			if err != nil {
+				return err
+			}
+			read.Add(rec.Offset, rec.Value)
+		}
+	}
+	return nil
 }

@@ -116,7 +116,7 @@ func (x *exercise) tendNodes() {
 			s.Blank = true
 			s.machine.Join()
 		case known && !gone && !s.member:
-			x.probes.ReachIf(x.removeLost(s), probes.LostNodeRemoved)
+			x.probes.ReachIf(x.removeLost(s) == executed, probes.LostNodeRemoved)
 		case gone && s.member && s.forced && len(x.members()) > 1:
 			x.loseMachine(s)
 		case gone && s.member && len(x.members()) > 1:
@@ -135,17 +135,17 @@ func (x *exercise) tendNodes() {
 	}
 }
 
-// removeLost removes a node by force unless it answers, and reports whether it has.
-func (x *exercise) removeLost(s *site) bool {
+// removeLost removes a node by force unless it answers.
+func (x *exercise) removeLost(s *site) outcome {
 	controller := x.leader(view.MetadataGroup)
 	if controller == nil {
-		return false
+		return refused
 	}
 	r, answered := ask(x, controller, func(n *engine.Node, done func(engine.AdminResponse)) {
 		n.RemoveLost(s.ID, operatorPatience, done)
 	})
 	x.tell("has tried to remove node %d as lost: %v %s", s.ID, r.Err, r.Text)
-	return answered && r.Err == engine.None
+	return outcomeOf(r.Err, !answered)
 }
 
 // stopNodes ends the processes of nodes in the given way, and keeps them from starting.
@@ -276,7 +276,8 @@ func (x *exercise) usable(sites []*site) (usable []*site) {
 			continue
 		}
 		x.tell("cannot recover node %d: %v", s.ID, err)
-		mayLack := s.Damage.Any() || x.joined(s) // a new node may not have got the metadata yet
+		// A new node may not have got the metadata yet.
+		mayLack := s.Damage.Affects(view.MetadataGroup) || x.joined(s)
 		if !mayLack || !errors.Is(err, engine.ErrNoCopy) {
 			x.judge.Events.Refuses(s.Host, fmt.Sprintf("node %d cannot be recovered", s.ID), err)
 		}

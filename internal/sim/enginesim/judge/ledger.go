@@ -23,7 +23,7 @@ var operated = runs.Subject{
 var (
 	OracleRecordsKept = runs.Declare(operated, checker.Oracle{
 		Name:    "records-kept",
-		About:   "whatever an operator has done, each acknowledged record can be read at its offset in the end",
+		About:   "whatever an operator has done, each acknowledged record and committed offset can be read in the end",
 		Meaning: "A command, or the advice of the status, has lost a record without saying so beforehand.",
 	})
 	OracleLeaderEpochs = runs.Declare(operated, checker.Oracle{
@@ -31,17 +31,22 @@ var (
 		About:   "the leader epoch of a partition never goes back or repeats, even after several recoveries",
 		Meaning: "Clients ignore the new leader, or do not notice that the log has changed under them.",
 	})
+	OracleStaysAborted = runs.Declare(operated, checker.Oracle{
+		Name:    "stays-aborted",
+		About:   "whatever an operator has done, no record counts as committed unless its producer has asked for that",
+		Meaning: "Consumers of committed records get a record of a transaction that was aborted or abandoned.",
+	})
+	OracleMinISRKept = runs.Declare(operated, checker.Oracle{
+		Name:    "min-isr-kept",
+		About:   "in the end, min.insync.replicas has a value that the operator has set, and is in force",
+		Meaning: "After a recovery, records are acknowledged with fewer copies than their topic demands.",
+	})
 )
 
 var (
 	copiesDestroyed = excuse.Declare(excuse.Excuse{
 		Name: "copies-destroyed", Oracles: []string{OracleRecordsKept},
 		When:  "a fault has struck the last whole copy of the record, or the last on the nodes to which it was moving",
-		Until: excuse.EndOfRun,
-	})
-	compactedSegment = excuse.Declare(excuse.Excuse{
-		Name: "compacted-segment", Oracles: []string{OracleRecordsKept}, EngineLimit: true,
-		When:  "the topic is compacted, and a fault has destroyed the last copy of a record in the same segment",
 		Until: excuse.EndOfRun,
 	})
 	// OperatedTime limits each wait of the operator for the cluster.
@@ -65,35 +70,53 @@ type Ledger struct {
 	books   []*Book
 	records []*Record // the index is the number of the record
 	disks   map[*view.Host]*replicasOn
+	owners  map[groupReplica]*view.Host
 	voters  votersOfMetadata
+
+	transactions []*Transaction
+	// Forked says that an operator has restored a snapshot which some nodes could not recognize, so replicas may
+	// differ.
+	Forked    bool
+	contested bool // the nodes that know better are still away
 }
 
 // NewLedger returns a ledger without records.
 func NewLedger(j *Judge) *Ledger {
-	return &Ledger{Judge: j, disks: map[*view.Host]*replicasOn{}, voters: firstVoters(j.Schedule.Nodes)}
+	return &Ledger{
+		Judge: j, disks: map[*view.Host]*replicasOn{}, owners: map[groupReplica]*view.Host{},
+		voters: firstVoters(j.Schedule.Nodes),
+	}
 }
 
-// Book has what the Ledger knows about a partition. The names of topics must not be used twice.
+// Book has what the Ledger knows about a partition. The names of topics must not be used twice. In a partition of
+// engine.GroupTopic, each record is the offset that a consumer group has committed.
 type Book struct {
 	Topic     string
 	Partition int32
-	// Destroyed says that a fault has destroyed all copies of some record.
+	// Destroyed says that a fault has destroyed all copies of some batch, so that the log cannot be copied.
 	Destroyed bool
 	// Survives says that the partition has lost one of two replicas, and that the other one must go on by itself.
 	Survives bool
+	// Transactional says that the partition may have records of transactions.
+	Transactional bool
 
 	group     env.GroupID    // 0 if the cluster does not have the partition now
 	places    [][]env.NodeID // each set of nodes that has been its target since it last stood still
+	voted     []env.NodeID   // the nodes that have been voters since then
 	changedNs sim.Time       // when its target or its members last changed
-	compacted bool           // its topic has been a compacted one
 	doomed    bool           // an operator has asked to delete its topic
 	records   []*Record
+
+	// Records that were sent between these times went to a journal whose damage was found only later.
+	rottedNs, fencedNs sim.Time
 
 	epoch  int32      // the highest that an acknowledgement has had
 	leader env.NodeID // who has led in that epoch; 0 if a recovery has ended the epoch
 }
 
 func (b *Book) String() string { return fmt.Sprintf("%s/%d", b.Topic, b.Partition) }
+
+func (b *Book) storesGroups() bool { return b.Topic == engine.GroupTopic }
 
 // Record is a record that a client has sent once, in a batch of its own.
 type Record struct {
@@ -103,9 +126,21 @@ type Record struct {
 	epoch  int32          // that of the book when the record was sent
 	offset int64          // -1 until it is acknowledged
 	excuse *excuse.Excuse // nil if the record must not be lost
+
+	contested   bool         // it was sent to one side of a fork, which an operator may give up
+	transaction *Transaction // nil if it belongs to none
+	commit      *Commit      // nil in a log
+}
+
+// due reports whether the record was promised to its readers.
+func (r *Record) due() bool {
+	return r.offset >= 0 && (r.transaction == nil || r.transaction.committed)
 }
 
 func (r *Record) String() string {
+	if r.commit != nil {
+		return fmt.Sprintf("the offset of group %s, in %v", r.commit.Group, r.book)
+	}
 	return fmt.Sprintf("record %d, at offset %d of %v", r.number, r.offset, r.book)
 }
 
@@ -124,13 +159,18 @@ func (c *Ledger) Book(topic string, partition int32) *Book {
 
 // Send returns a new record of a partition, and its batch.
 func (c *Ledger) Send(b *Book, nowMs int64) (*Record, []byte) {
-	r := &Record{book: b, number: len(c.records), sentNs: c.Now(), epoch: b.epoch, offset: -1}
+	r := c.newRecord(b)
+	return r, batchOf(r.number, c.Schedule.Workload.ValueBytes, nowMs)
+}
+
+func (c *Ledger) newRecord(b *Book) *Record {
+	r := &Record{book: b, number: len(c.records), sentNs: c.Now(), epoch: b.epoch, offset: -1, contested: c.contested}
 	if b.doomed {
 		r.excuse = lossAnnounced
 	}
 	c.records = append(c.records, r)
 	b.records = append(b.records, r)
-	return r, batchOf(r.number, c.Schedule.Workload.ValueBytes, nowMs)
+	return r
 }
 
 // Acknowledged is called when a node has acknowledged a record.
@@ -152,17 +192,13 @@ func (c *Ledger) Acknowledged(r *Record, node env.NodeID, a *engine.ProduceRespo
 	}
 }
 
-// forfeit lets the records of a book be lost for which the condition holds. It reports whether there are any.
-func (b *Book) forfeit(why *excuse.Excuse, condition func(*Record) bool) (some bool) {
+// forfeit lets the records of a book be lost for which the condition holds.
+func (b *Book) forfeit(why *excuse.Excuse, condition func(*Record) bool) {
 	for _, r := range b.records {
-		if condition(r) {
-			some = true
-			if r.excuse == nil {
-				r.excuse = why
-			}
+		if r.excuse == nil && condition(r) {
+			r.excuse = why
 		}
 	}
-	return some
 }
 
 // DeletesTopic is called before an operator asks to delete a topic. The command may take effect much later.
@@ -172,6 +208,8 @@ func (c *Ledger) DeletesTopic(topic string) {
 		if b.Topic == topic {
 			b.doomed = true
 			b.forfeit(lossAnnounced, func(*Record) bool { return true })
+			c.forfeitOffsetsOf(b)
+			c.unsettle(b)
 		}
 	}
 }
@@ -189,9 +227,16 @@ func (c *Ledger) TakesOver(h *view.Host, remains *engine.Remains, leftNs sim.Tim
 		i := slices.IndexFunc(remains.Copies, func(o engine.LastCopy) bool {
 			return o.Usable && o.Topic == b.Topic && o.Partition == b.Partition
 		})
+		unreplicated := slices.Contains(remains.Unreplicated, b.String())
+		c.continues(b, held)
 		b.forfeit(lossAnnounced, func(r *Record) bool {
-			if i < 0 || r.offset < 0 || r.sentNs >= leftNs {
+			switch {
+			case r.offset < 0 || r.sentNs >= leftNs:
 				return true
+			case i < 0:
+				return !unreplicated
+			case b.storesGroups():
+				return !held[r]
 			}
 			// The entries that are not known to be committed may be those of a deposed leader.
 			o := &remains.Copies[i]
@@ -199,10 +244,13 @@ func (c *Ledger) TakesOver(h *view.Host, remains *engine.Remains, leftNs sim.Tim
 		})
 		b.places = [][]env.NodeID{{h.ID}}
 		b.Survives = false
-		b.Destroyed = b.Destroyed || (i >= 0 && !remains.Copies[i].Whole)
+		b.Destroyed = i >= 0 && len(damagedSegments(h, remains.Copies[i].Group)) > 0
 		if t := remains.Cluster.Topic(b.Topic); t == nil || t.Group(b.Partition) == 0 {
-			b.epoch = 0 // a partition with this number will be a new one
-			b.group = 0
+			b.group = 0 // a partition with this number will be a new one
+			c.forfeitOffsetsOf(b)
+			if t == nil {
+				b.epoch = 0
+			}
 		}
 		b.leader = 0
 	}
@@ -210,8 +258,8 @@ func (c *Ledger) TakesOver(h *view.Host, remains *engine.Remains, leftNs sim.Tim
 
 // Recovers is called before an operator follows the advice to continue a partition with the copy on a node, which loses
 // the records from the offset `end` on. Advice must not lose a record that an earlier command has lost already, nor any
-// if some node has them all.
-func (c *Ledger) Recovers(b *Book, h *view.Host, end int64) {
+// if some node has them all. The result is that of Chooses.
+func (c *Ledger) Recovers(b *Book, h *view.Host, end int64) (refused func()) {
 	anywhere := map[*Record]bool{}
 	whole := false
 	for _, o := range c.Hosts {
@@ -219,17 +267,56 @@ func (c *Ledger) Recovers(b *Book, h *view.Host, end int64) {
 		all := true
 		for _, r := range b.records {
 			anywhere[r] = anywhere[r] || held[r]
-			all = all && (held[r] || r.excuse != nil || r.offset < 0)
+			all = all && (held[r] || r.excuse != nil || !r.due())
 		}
 		whole = whole || all
 	}
-	b.forfeit(lossAnnounced, func(r *Record) bool { return r.offset < 0 || (r.offset >= end && anywhere[r] && !whole) })
+	b.forfeit(lossAnnounced, func(r *Record) bool {
+		behindDamage := r.sentNs >= b.rottedNs && r.sentNs < b.fencedNs
+		return r.offset < 0 || (r.offset >= end && (anywhere[r] || behindDamage) && !whole)
+	})
+	return c.Chooses(b, h)
+}
+
+// Chooses is called before an operator lets a partition continue with the replica on a node, and gives up the others.
+// If the command is refused, the operator must say so, because the other copies then count again.
+func (c *Ledger) Chooses(b *Book, h *view.Host) (refused func()) {
+	c.continues(b, c.held(h))
+	var givenUp []*replicasOn
 	for _, o := range c.Hosts {
-		if o != h {
-			c.on(o).void[b.group] = true
+		if on := c.on(o); o != h && !on.void[b.group] {
+			on.void[b.group] = true
+			givenUp = append(givenUp, on)
+		}
+	}
+	return func() {
+		for _, on := range givenUp {
+			on.void[b.group] = false
 		}
 	}
 }
+
+// continues is called when a partition goes on with a single copy, which has the given records.
+func (c *Ledger) continues(b *Book, held map[*Record]bool) {
+	b.forfeit(lossAnnounced, func(r *Record) bool { return r.contested && !held[r] })
+	c.unsettle(b)
+}
+
+// Forks is called before an operator restores a snapshot among nodes that have been away since it was taken, at the
+// time `takenNs`. The manual says that this can overwrite what they have missed. Only the node `ahead` knows better.
+func (c *Ledger) Forks(takenNs sim.Time, ahead *view.Host) {
+	c.Forked = true
+	c.contested = true
+	c.hurtVoter(ahead, false)
+	for _, b := range c.books {
+		b.forfeit(lossAnnounced, func(r *Record) bool { return r.sentNs >= takenNs })
+		b.epoch = 0
+		c.unsettle(b)
+	}
+}
+
+// Rejoins is called when the two sides of a fork have met.
+func (c *Ledger) Rejoins() { c.contested = false }
 
 // Reading has what a client has read of a partition: the number of the record at each offset.
 type Reading map[int64]int
@@ -240,7 +327,7 @@ func (r Reading) Add(offset int64, value []byte) { r[offset] = numberOf(value) }
 // Lacks describes a record of a partition that must not be lost and was not read, or returns "".
 func (b *Book) Lacks(read Reading) string {
 	for _, r := range b.records {
-		if r.offset >= 0 && r.excuse == nil && !r.in(read) {
+		if r.due() && r.excuse == nil && !r.in(read) {
 			return r.String()
 		}
 	}
@@ -256,7 +343,9 @@ func (r *Record) in(read Reading) bool {
 func (c *Ledger) Close(read map[*Book]Reading) (lost, excused int) {
 	for _, r := range c.records {
 		switch {
-		case r.offset < 0:
+		case r.transaction != nil && !r.transaction.mayCommit:
+			c.judgeAborted(r, read[r.book])
+		case !r.due():
 		case r.excuse != nil:
 			c.found.Excuses(OracleRecordsKept, r.excuse, true)
 			if r.excuse == copiesDestroyed && !r.in(read[r.book]) {

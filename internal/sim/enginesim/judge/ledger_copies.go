@@ -2,13 +2,16 @@ package judge
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
@@ -31,8 +34,6 @@ func batchOf(number, valueBytes int, nowMs int64) []byte {
 	return b.Build()
 }
 
-func (c *Ledger) batchBytes() int64 { return int64(len(batchOf(0, c.Schedule.Workload.ValueBytes, 0))) }
-
 // numberOf returns the number of the record whose value is at the beginning of b, or -1.
 func numberOf(b []byte) int {
 	digits, marked := bytes.CutPrefix(b, []byte(valueMark))
@@ -47,6 +48,8 @@ func numberOf(b []byte) int {
 type replicasOn struct {
 	void  map[env.GroupID]bool     // the replica is fenced or given up
 	since map[env.GroupID]sim.Time // when the replica got its id; older entries in the journal are not its own
+
+	rottedNs sim.Time // when a fault first struck the journal; 0 if none has
 }
 
 func (c *Ledger) on(h *view.Host) *replicasOn {
@@ -61,9 +64,18 @@ func (c *Ledger) Renewed(h *view.Host) { delete(c.disks, h) }
 
 // Event is called for each event of a node that serves the cluster.
 func (c *Ledger) Event(p *view.Process, e *env.Event) {
+	if e.Kind == env.EventRecovered || e.Kind == env.EventReplica {
+		c.owners[groupReplica{e.Group, e.Replica}] = p.Host
+	}
 	switch e.Kind {
 	case env.EventFenced:
 		c.on(p.Host).void[e.Group] = true
+		for _, b := range c.books {
+			if at := c.on(p.Host).rottedNs; at != 0 && b.group == e.Group && errors.Is(e.Cause, journal.ErrDamaged) {
+				b.rottedNs = at
+				b.fencedNs = c.Now()
+			}
+		}
 	case env.EventReplica:
 		c.on(p.Host).void[e.Group] = false
 		c.on(p.Host).since[e.Group] = c.Now()
@@ -74,6 +86,7 @@ func (c *Ledger) Event(p *view.Process, e *env.Event) {
 		for _, b := range c.books {
 			if b.group == e.Group {
 				b.changedNs = c.Now()
+				c.noteVoters(b, e)
 			}
 		}
 	default: // no other event changes where records are
@@ -87,15 +100,30 @@ func (c *Ledger) Event(p *view.Process, e *env.Event) {
 	}
 }
 
+// groupReplica names a replica.
+type groupReplica struct {
+	group env.GroupID
+	id    env.ReplicaID
+}
+
+// noteVoters is called for each configuration of a partition.
+func (c *Ledger) noteVoters(b *Book, e *env.Event) {
+	for _, id := range e.Voters {
+		if h := c.owners[groupReplica{e.Group, id}]; h != nil && !slices.Contains(b.voted, h.ID) {
+			b.voted = append(b.voted, h.ID)
+		}
+	}
+}
+
 // Follow is called for each new state of the metadata.
 func (c *Ledger) Follow(s *metadata.State) {
 	for t := range s.Topics() {
 		for p := range s.Partitions(t) {
 			b := c.Book(t.Name, p.Number)
 			b.group = p.Group
-			b.compacted = b.compacted || view.SettingOf(s, p, metadata.CleanupPolicy)&metadata.PolicyCompact != 0
 			if !p.Moving() {
 				b.places = nil
+				b.voted = slices.Clone(p.Wish)
 			}
 			for _, nodes := range [][]env.NodeID{p.Before, p.Wish} {
 				same := func(o []env.NodeID) bool { return slices.Equal(o, nodes) }
@@ -112,7 +140,7 @@ func (c *Ledger) Follow(s *metadata.State) {
 }
 
 // held returns the records of which a host has a whole and durable copy. A replica whose journal or checkpoint is
-// damaged has none.
+// damaged has none. A checkpoint has two files, of which one is enough.
 func (c *Ledger) held(h *view.Host) map[*Record]bool {
 	held := map[*Record]bool{}
 	spoiled := map[*Record]bool{}
@@ -121,7 +149,8 @@ func (c *Ledger) held(h *view.Host) map[*Record]bool {
 	lost := func(g env.GroupID) bool {
 		return on.void[g] || slices.ContainsFunc(damaged, func(d diskmodel.Damage) bool {
 			area, of := schedule.AreaOf(d.Name)
-			return area == schedule.AreaJournal || (area == schedule.AreaCheckpoint && of == g)
+			return area == schedule.AreaJournal || (area == schedule.AreaCheckpoint && of == g &&
+				slices.ContainsFunc(damaged, func(twin diskmodel.Damage) bool { return twin.Name == d.Name+".b" }))
 		})
 	}
 	if h.GivenUp || h.ForcedOut {
@@ -129,7 +158,7 @@ func (c *Ledger) held(h *view.Host) map[*Record]bool {
 	}
 	for _, name := range h.Disk().Files() {
 		area, group := schedule.AreaOf(name)
-		if area != schedule.AreaJournal && area != schedule.AreaSegment {
+		if area == "" || area == schedule.AreaIndex {
 			continue
 		}
 		c.search(h, name, func(r *Record, off, n int64) {
@@ -138,7 +167,7 @@ func (c *Ledger) held(h *view.Host) map[*Record]bool {
 			held[r] = held[r] || (own && !lost(g) && h.Disk().Durable(name, off, n))
 		})
 		if area == schedule.AreaSegment {
-			c.spoiledIn(name, damaged, spoiled)
+			c.spoiledIn(h, name, spoiled)
 		}
 	}
 	for r := range spoiled { //lockstep:unordered each is deleted on its own
@@ -147,7 +176,7 @@ func (c *Ledger) held(h *view.Host) map[*Record]bool {
 	return held
 }
 
-// search calls found() with each record in a file, and the place of its batch.
+// search calls found() with each record in a file, and the place of its batch, or of the mark of a committed offset.
 func (c *Ledger) search(h *view.Host, name string, found func(r *Record, off, n int64)) {
 	sample := batchOf(0, c.Schedule.Workload.ValueBytes, 0)
 	before := bytes.Index(sample, []byte(valueMark))
@@ -158,66 +187,138 @@ func (c *Ledger) search(h *view.Host, name string, found func(r *Record, off, n 
 			return
 		}
 		at += i
-		if number := numberOf(raw[at:]); number >= 0 && number < len(c.records) && at >= before {
+		switch number := numberOf(raw[at:]); {
+		case number < 0 || number >= len(c.records):
+		case c.records[number].commit != nil:
+			found(c.records[number], int64(at), int64(len(valueMark)+numberDigits))
+		case at >= before:
 			found(c.records[number], int64(at-before), int64(len(sample)))
 		}
 	}
 }
 
-// spoiledIn adds the records whose batches in a segment are damaged. They are found by their offsets, because the
-// damage may have changed their values.
-func (c *Ledger) spoiledIn(name string, damaged []diskmodel.Damage, spoiled map[*Record]bool) {
-	size := c.batchBytes()
+// spoiledIn adds the records whose batches in a segment are damaged, or the markers of whose transactions may be.
+func (c *Ledger) spoiledIn(h *view.Host, name string, spoiled map[*Record]bool) {
 	_, group := schedule.AreaOf(name)
-	base := schedule.BaseOf(name)
+	damaged := slices.DeleteFunc(h.Disk().Damaged(), func(d diskmodel.Damage) bool { return d.Name != name })
 	for _, d := range damaged {
-		if d.Name != name {
-			continue
+		first, end := c.offsetsAt(h, d, damaged)
+		unknown := end - first // how many of these offsets may have a marker
+		for _, r := range c.records {
+			if r.book.group == group && r.offset >= first && r.offset < end {
+				spoiled[r] = true
+				unknown--
+			}
 		}
 		for _, r := range c.records {
-			struck := r.offset >= base+d.Off/size && r.offset <= base+(d.Off+d.N-1)/size
-			if r.book.group == group && (struck || r.offset < 0) {
+			if r.book.group == group && (r.offset < 0 || (r.transaction != nil && r.offset < end && unknown > 0)) {
 				spoiled[r] = true
 			}
 		}
 	}
 }
 
+// offsetsAt returns the offsets between the intact records around some damage in a segment. The damage may have changed
+// the values of the records that it has struck, so they cannot be searched for.
+func (c *Ledger) offsetsAt(h *view.Host, at diskmodel.Damage, all []diskmodel.Damage) (first, end int64) {
+	first = schedule.BaseOf(at.Name)
+	end = endOfSegment(h, at.Name)
+	c.search(h, at.Name, func(r *Record, off, n int64) {
+		overlaps := func(d diskmodel.Damage) bool { return d.Off < off+n && off < d.Off+d.N }
+		switch {
+		case r.offset < 0 || slices.ContainsFunc(all, overlaps):
+		case off < at.Off:
+			first = max(first, r.offset+1)
+		default:
+			end = min(end, r.offset)
+		}
+	})
+	return first, end
+}
+
+// endOfSegment returns the first offset of the next segment, or a very high one if there is none.
+func endOfSegment(h *view.Host, name string) int64 {
+	end := int64(math.MaxInt64)
+	_, group := schedule.AreaOf(name)
+	for _, o := range h.Disk().Files() {
+		area, of := schedule.AreaOf(o)
+		if area == schedule.AreaSegment && of == group && schedule.BaseOf(o) > schedule.BaseOf(name) {
+			end = min(end, schedule.BaseOf(o))
+		}
+	}
+	return end
+}
+
 // Struck is called when a fault has damaged a file of a host, or with "" when it has destroyed the disk. A record may
 // be lost from now on if the fault has struck it, and a set of nodes that has or is to have the partition is left
 // without a copy. The copies on the other nodes do not count, because a move may already have decided to drop them.
+// It cannot have decided that for the sake of a node that has not had a vote yet, so the loss of that disk excuses
+// nothing.
 func (c *Ledger) Struck(h *view.Host, file string) {
 	area, group := schedule.AreaOf(file)
 	if area == schedule.AreaIndex {
 		return
 	}
+	if on := c.on(h); area == schedule.AreaJournal && on.rottedNs == 0 {
+		on.rottedNs = c.Now()
+	}
 	if group <= view.MetadataGroup {
-		c.voters.hurt(h)
+		c.hurtVoter(h, area == schedule.AreaJournal)
 	}
 	spoiled := map[*Record]bool{}
-	c.spoiledIn(file, h.Disk().Damaged(), spoiled)
+	if area == schedule.AreaSegment {
+		c.spoiledIn(h, file, spoiled)
+	}
 	held := map[env.NodeID]map[*Record]bool{}
 	for _, o := range c.Hosts {
 		held[o.ID] = c.held(o)
 	}
 	for _, b := range c.books {
 		for _, nodes := range b.places {
-			if !slices.Contains(nodes, h.ID) || (group != 0 && group != b.group) {
+			if !slices.Contains(nodes, h.ID) || (group != 0 && group != b.group) ||
+				(file == "" && !slices.Contains(b.voted, h.ID)) {
 				continue
 			}
-			destroyed := b.forfeit(copiesDestroyed, func(r *Record) bool {
+			b.forfeit(copiesDestroyed, func(r *Record) bool {
 				left := slices.ContainsFunc(nodes, func(id env.NodeID) bool { return held[id][r] })
 				return !left && (area != schedule.AreaSegment || spoiled[r])
 			})
-			if destroyed && b.compacted && area == schedule.AreaSegment {
-				base := schedule.BaseOf(file)
-				end := base + h.Disk().Size(file)/c.batchBytes()
-				b.forfeit(compactedSegment, func(r *Record) bool { return r.offset >= base && r.offset < end })
-			}
-			b.Destroyed = b.Destroyed || destroyed
+			b.Destroyed = b.Destroyed || c.beyondRepair(b, nodes, held)
 			b.Survives = file == "" && c.survives(b, h, held)
 		}
 	}
+}
+
+// beyondRepair reports whether one of the nodes has a damaged segment of a partition that the others cannot replace:
+// they lack a record that the damage has struck, or have no intact log at all.
+func (c *Ledger) beyondRepair(b *Book, nodes []env.NodeID, held map[env.NodeID]map[*Record]bool) bool {
+	spoiled := map[*Record]bool{}
+	damaged := false
+	var intact []env.NodeID
+	for _, id := range nodes {
+		files := damagedSegments(c.Hosts[id-1], b.group)
+		for _, name := range files {
+			damaged = true
+			c.spoiledIn(c.Hosts[id-1], name, spoiled)
+		}
+		if len(files) == 0 && slices.ContainsFunc(b.records, func(r *Record) bool { return held[id][r] }) {
+			intact = append(intact, id)
+		}
+	}
+	return damaged && (len(intact) == 0 || slices.ContainsFunc(b.records, func(r *Record) bool {
+		left := slices.ContainsFunc(nodes, func(id env.NodeID) bool { return held[id][r] })
+		return spoiled[r] && r.offset >= 0 && !left
+	}))
+}
+
+// damagedSegments returns the names of the segments of a group that are damaged on a host.
+func damagedSegments(h *view.Host, g env.GroupID) (names []string) {
+	for _, d := range h.Disk().Damaged() {
+		if area, of := schedule.AreaOf(d.Name); area == schedule.AreaSegment && of == g {
+			names = append(names, d.Name)
+		}
+	}
+	return names
 }
 
 // survives reports whether a partition that has lost its replica on h must go on by itself. It has only one other
@@ -239,45 +340,62 @@ func (c *Ledger) survives(b *Book, h *view.Host, held map[env.NodeID]map[*Record
 
 // votersOfMetadata follows whether faults may have cost the metadata group its majority.
 type votersOfMetadata struct {
-	index       uint64 // of the newest configuration
-	now, fewest int    // the number of voters now, and the smallest one since the first damage
-	damaged     []*view.Host
+	index  uint64             // of the newest configuration
+	halves [2][]env.ReplicaID // its voters, and the outgoing ones if it is joint
+	hurt   []env.ReplicaID    // the replicas that faults have struck; one that is replaced gets a new id
+	frail  []*view.Host       // hosts whose damage may still cost them later replicas
 }
 
-func firstVoters(nodes int) votersOfMetadata { return votersOfMetadata{now: control.Seats(nodes)} }
+func firstVoters(nodes int) (v votersOfMetadata) {
+	for id := range control.Seats(nodes) {
+		v.halves[0] = append(v.halves[0], env.ReplicaID(id+1))
+	}
+	return v
+}
 
 func (v *votersOfMetadata) follow(e *env.Event) {
-	if e.Index < v.index {
-		return
+	if e.Index >= v.index {
+		v.index = e.Index
+		v.halves = [2][]env.ReplicaID{slices.Clone(e.Voters), slices.Clone(e.Outgoing)}
 	}
-	v.index = e.Index
-	v.now = len(e.Voters)
-	if len(e.Outgoing) > 0 {
-		v.now = min(v.now, len(e.Outgoing))
-	}
-	v.fewest = min(v.fewest, v.now)
 }
 
-func (v *votersOfMetadata) hurt(h *view.Host) {
-	if len(v.damaged) == 0 {
-		v.fewest = v.now
+// hurtVoter is called when a host may have lost its replica of the metadata. Damage that lingers may be found later.
+func (c *Ledger) hurtVoter(h *view.Host, lingers bool) {
+	for r, owner := range c.owners { //lockstep:unordered the list is only searched
+		if owner == h && r.group == view.MetadataGroup {
+			c.voters.hurt = append(c.voters.hurt, r.id)
+		}
 	}
-	if !slices.Contains(v.damaged, h) {
-		v.damaged = append(v.damaged, h)
+	if lingers {
+		c.voters.frail = append(c.voters.frail, h)
 	}
 }
 
 // TookOver is called when a node continues the metadata group alone.
 func (c *Ledger) TookOver(h *view.Host) {
 	c.Renewed(h)
-	c.voters = firstVoters(1)
-	if h.Damage.Any() {
-		c.voters.hurt(h)
+	clear(c.owners)
+	c.voters = votersOfMetadata{}
+	if h.Damage.Affects(view.MetadataGroup) {
+		c.hurtVoter(h, true)
 	}
 }
 
-// MajorityMayBeLost reports whether faults have struck so many nodes that the metadata group may have lost its
+// MajorityMayBeLost reports whether faults have struck so many voters that the metadata group may have lost its
 // majority.
 func (c *Ledger) MajorityMayBeLost() bool {
-	return len(c.voters.damaged) > 0 && 2*len(c.voters.damaged) >= c.voters.fewest
+	v := &c.voters
+	if v.halves[0] == nil { // the node that has taken over has not started yet
+		return len(v.hurt)+len(v.frail) > 0
+	}
+	return slices.ContainsFunc(v.halves[:], func(voters []env.ReplicaID) bool {
+		hurt := 0
+		for _, id := range voters {
+			if slices.Contains(v.hurt, id) || slices.Contains(v.frail, c.owners[groupReplica{view.MetadataGroup, id}]) {
+				hurt++
+			}
+		}
+		return hurt > 0 && 2*hurt >= len(voters)
+	})
 }
