@@ -188,23 +188,24 @@ func (x *exercise) shortOfCopies(p *metadata.Partition) bool {
 func (x *exercise) incomplete(p *metadata.Partition) string {
 	leader := x.leader(p.Group)
 	if leader == nil {
-		return "has no leader" + x.whyLeaderless(p)
+		return "has no leader" + x.describeReplicas(p)
 	}
 	inSync := leader.Status(p.Group).ISR
 	if (p.Moving() || len(inSync) < len(p.Wish)) && !x.shortOfCopies(p) {
-		return fmt.Sprintf("has the target nodes %v, and those in sync are %v", p.Wish, inSync)
+		return fmt.Sprintf("has only the nodes %v in sync", inSync) + x.describeReplicas(p)
 	}
 	return ""
 }
 
-func (x *exercise) whyLeaderless(p *metadata.Partition) (why string) {
+// describeReplicas continues the description of a problem.
+func (x *exercise) describeReplicas(p *metadata.Partition) (why string) {
 	if x.survives(p) {
 		why = ", although the replica that is left must go on by itself"
 	}
 	why += fmt.Sprintf("; its target nodes are %v", p.Wish)
 	for _, s := range x.members() {
 		if status := s.Status(p.Group); status.State != "" {
-			why += fmt.Sprintf("; node %d: %s %s", s.ID, status.State, status.Fenced)
+			why += fmt.Sprintf("; node %d: %s %s%s", s.ID, status.State, status.Fenced, status.MoveWaits)
 		}
 	}
 	for _, r := range x.plan().Partitions {

@@ -172,7 +172,7 @@ func (x *exercise) choose(p *metadata.Partition, stopped []*site) {
 	undecided := func(s *site) bool {
 		status := s.Status(p.Group)
 		votes := status.State == engine.StateServing && !status.Learner
-		return !s.Awake() || status.State == engine.StateOpening || votes
+		return !s.Awake() || status.State == engine.StateOpening || (votes && slices.Contains(p.Holders(), s.ID))
 	}
 	if slices.ContainsFunc(x.members(), undecided) {
 		return
