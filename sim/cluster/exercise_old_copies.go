@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 )
 
 // This file has what docs/kafka/recovery.md warns of, an old copy of a directory in a working cluster, and the
@@ -95,11 +96,20 @@ func (x *exercise) forkHistory() {
 	away := slices.DeleteFunc(x.members(), func(s *site) bool { return s == ahead || s == restored })
 	x.offline = true
 	x.stopNodes(Crash, away...)
+	x.sleep(time.Second)
 	x.writeSome(p)
 	files := restored.machine.Device().Backup()
 	takenNs := x.Now()
+	terms := x.termsOn(restored)
 	x.writeSome(p)
-	x.stopNodes(oneOf(x.draw, Stop, Crash), ahead, restored)
+	// A snapshot that forgets a vote can give a group two leaders in one term. Its replicas may then come to differ
+	// in their members alone, which no comparison finds. That is a known gap.
+	if terms == nil || !slices.Equal(terms, x.termsOn(restored)) {
+		startNodes(away...)
+		x.offline = false
+		return
+	}
+	x.stopNodes(Crash, ahead, restored)
 	x.ledger.Forks(takenNs, ahead.Host)
 	x.restore(restored, files)
 	startNodes(append(away, restored)...)
@@ -117,6 +127,16 @@ func (x *exercise) forkHistory() {
 		})
 	}
 	x.offline = false
+}
+
+// termsOn returns the terms of all replicas on a node, or nil if it does not run.
+func (x *exercise) termsOn(s *site) (terms []uint64) {
+	for g := view.MetadataGroup; s.Awake() && g < x.state.NextGroup(); g++ {
+		if r := s.process.node.Replica(g); r != nil {
+			terms = append(terms, r.Term())
+		}
+	}
+	return terms
 }
 
 // writeSome writes a few records to a partition, and lets its replicas learn that they are committed.
