@@ -97,6 +97,9 @@ func (l *Log) persist(t *env.Task, c checkpoint, segments []*segment, trimmed in
 		return full, failed
 	}
 	l.filesNamed = max(l.filesNamed, made)
+	if err := l.fitLengths(t, segments); err != nil {
+		return nil, err
+	}
 	if len(c.unfinished) > 0 {
 		trimmed = 0 // remove no segments, because unfinished compactions still need them
 	}
@@ -113,6 +116,10 @@ func (l *Log) persist(t *env.Task, c checkpoint, segments []*segment, trimmed in
 // syncSegment syncs the file of a segment. If the disk has no space for some of the segment's
 // bytes, the error is in the result `full`. Any other error is in the result `failed`.
 func (l *Log) syncSegment(t *env.Task, s *segment) (full, failed error) {
+	if s.overlong {
+		s.overlong = false
+		l.cut(s)
+	}
 	if s.file.dirty() {
 		if err := t.AwaitError(s.file.sync); err != nil && !s.onlyWaits(err) {
 			return nil, err

@@ -201,11 +201,8 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 		}
 		err := l.checkLength(t, s, active)
 		if l.givesUp && (errors.Is(err, errLength) || errors.Is(err, env.ErrNotExist)) {
-			mark, failed := l.fitLength(t, s)
-			if err = failed; err != nil {
-				return err
-			}
-			names = append(slices.Clip(names), mark)
+			s.unfit = true
+			continue
 		}
 		if err == nil && l.verifiesAtOpen {
 			err = l.checkContent(t, e, c.state.terms)
@@ -230,8 +227,11 @@ func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error
 	l.trimUnlisted(names)
 	l.become(c.checkpoint, segments)
 	l.findMarks(names)
-	if s := l.active(); l.givesUp && s != nil && s.marked {
+	if s := l.active(); s != nil && s.unfit {
 		l.state.compaction.sealed = true // a reader could not find the batches that follow the zeros
+	}
+	if err := l.syncMarked(t); err != nil {
+		return err
 	}
 	return l.nameMarkedAgain(t)
 }

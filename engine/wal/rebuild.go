@@ -30,7 +30,7 @@ func (l *Log) Rebuild(t *env.Task) error {
 		if run != nil && old.Base < run.state.end {
 			continue
 		}
-		if run == nil || run.torn || old.Base > run.state.end {
+		if run == nil || old.Base > run.state.end {
 			run = &rebuilt{state: l.state, producers: producer.New(l.state.settings.producers())}
 			run.state.start = old.Base
 			run.state.end = old.Base
@@ -60,7 +60,6 @@ type rebuilt struct {
 	producers *producer.Table
 	segments  []*segment
 	bytes     int64
-	torn      bool // the last file has more than good batches, and Open cuts that off only in the active segment
 }
 
 // addLeftover adds the batches of a file up to the first bad one. It syncs the file, because a checkpoint will rely
@@ -72,6 +71,9 @@ func (l *Log) addLeftover(t *env.Task, run *rebuilt, old extent) error {
 	})
 	s.index = &index{}
 	s.old = true
+	if size, err := l.fileLength(t, old.fileName()); err == nil {
+		old.Bytes = size // an interrupted recovery may have cut the file
+	}
 	file := l.newSegment(old)
 	file.issued = old.Bytes
 	defer file.file.retire(nil)
@@ -82,18 +84,13 @@ func (l *Log) addLeftover(t *env.Task, run *rebuilt, old extent) error {
 			break
 		}
 	}
-	run.torn = s.Bytes < old.Bytes
+	s.overlong = s.Bytes < old.Bytes
 	if s.Bytes == 0 {
 		return nil
 	}
 	s.issued = s.Bytes
 	run.segments = append(run.segments, s)
-	f, err := l.store.Open(t, s.fileName(), env.OpenExisting)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return t.Sync(f)
+	return l.syncFile(t, s.fileName())
 }
 
 // anyBatch returns the valid batch at a position, whatever its base offset and its term are.

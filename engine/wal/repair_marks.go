@@ -67,7 +67,7 @@ func (l *Log) findMarks(names []string) {
 // overwrites the active segment in place.
 func (l *Log) nameMarkedAgain(t *env.Task) error {
 	s := l.active()
-	if l.opened || s == nil || !s.marked {
+	if l.opened || s == nil || !s.marked || s.unfit {
 		return nil
 	}
 	name := s.fileName()

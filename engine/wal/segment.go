@@ -79,6 +79,8 @@ type segment struct {
 	missing    bool           // this replica could not write the file, and has to fetch it
 	bequeathed bool           // its files now belong to a newer segment; see Log.inherit
 	uncut      bool           // the disk had no room to cut its file after the last batch
+	unfit      bool           // its file is missing or has the wrong length; see GiveUpMissingBytes
+	overlong   bool           // its file has more than the batches that Rebuild has kept
 }
 
 // SegmentInfo describes one segment, including bytes that are only in memory.
