@@ -136,6 +136,8 @@ func (s *Status) strandedProblems() (all []problem) {
 			p.Do = r.placeFirst()
 		case r.plan.Copy.Last == 0:
 			p.What += "no copy is left"
+		case len(r.plan.Copy.Targets) == 0:
+			p.What += fmt.Sprintf("it is unreplicated, and its files on node %d are damaged", r.Node)
 		default:
 			p.What += fmt.Sprintf("too few copies are left; the newest is on node %d", r.Node)
 		}

@@ -330,7 +330,7 @@
 //   - The engine does not repair the files of a state machine that is not a log. It can only
 //     replace the replica.
 //   - An unreplicated partition (package direct) that lost records is fenced until an operator
-//     decides what to do with its files.
+//     recovers it. That is not possible while the disk fails to read its files.
 //
 // # Error codes
 //

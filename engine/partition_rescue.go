@@ -24,10 +24,18 @@ type rescue struct {
 // RecoverPartition lets a partition that cannot elect a leader continue with the copy on this node, as PlanRecovery has
 // planned it. The other nodes get new replicas, which become copies of this one. This counts as a takeover (see
 // TakeOver), and is durable when done gets nil. If the process ends earlier, the next plan may list the partition
-// again.
+// again. An unreplicated partition whose log does not open continues with the records that are intact.
 func (n *Node) RecoverPartition(plan Recovery, done func(error)) {
-	p := n.byGroup[plan.Group]
-	if p == nil || p.rescue != nil || len(plan.Awaits) > 0 || !p.isAsPlanned(&plan.Copy) {
+	p := n.partitionOf(plan.Group)
+	if p == nil {
+		done(ErrPlanOutdated)
+		return
+	}
+	if u, ok := p.kind.(*unreplicated); ok {
+		u.rescue(&plan.Copy, done)
+		return
+	}
+	if p.rescue != nil || len(plan.Awaits) > 0 || !p.isAsPlanned(&plan.Copy) {
 		done(ErrPlanOutdated)
 		return
 	}

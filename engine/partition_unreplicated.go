@@ -20,10 +20,12 @@ import (
 // unreplicated implements the interface `kind` for a partition that only this node stores (see
 // package direct). The node always leads the partition, in epoch 0, and readers see only durable
 // records. If the disk loses records, no other node has a copy of them. The partition is then
-// fenced until an operator decides what to do.
+// fenced until an operator recovers it (partition_unreplicated_rescue.go).
 type unreplicated struct {
 	p   *partition
 	log *direct.Log // nil until the log is built
+
+	remains *wal.Remains // what a recovery would keep; nil unless the partition waits for one
 }
 
 // openUnreplicated opens the unreplicated logs of this node. In a static cluster, the topology lists
@@ -47,8 +49,18 @@ func (n *Node) openUnreplicated(t *env.Task) error {
 // build makes the log. It ignores the given replica id, because an unreplicated partition takes its
 // replica id from its placement.
 func (u *unreplicated) build(env.ReplicaID) {
-	p, n := u.p, u.p.node
-	u.log = direct.New(n.env, &n.tasks, direct.Config{
+	p := u.p
+	u.log = u.newLog()
+	u.remains = nil
+	p.log = u.log
+	p.keeper = u.log
+	p.enter(phaseOpening, p.why)
+}
+
+func (u *unreplicated) newLog() *direct.Log {
+	p := u.p
+	n := p.node
+	return direct.New(n.env, &n.tasks, direct.Config{
 		Log: placed(&n.cfg, p.spec, wal.Config{
 			Pool: n.pool, Tails: n.tails, ZeroBytes: n.cfg.ZeroBytes,
 			OnDamage: p.traceDamage, OnRepaired: p.traceRepaired, OnTrim: p.traceTrim,
@@ -57,8 +69,6 @@ func (u *unreplicated) build(env.ReplicaID) {
 		Trace:     p.trace,
 		OnDurable: func() { p.retryFetches(func(*fetch) bool { return true }) },
 	}, n.fail)
-	p.log, p.keeper = u.log, u.log
-	p.enter(phaseOpening, p.why)
 }
 
 // start opens the log. It fences the partition if the log has lost records. It tries again later in
@@ -87,6 +97,9 @@ func (u *unreplicated) start(t *env.Task) error {
 	case direct.Own(err):
 		p.enter(phaseFenced, err)
 		p.trace(env.Event{Kind: env.EventFenced, Text: err.Error(), Cause: err})
+		if !errors.Is(err, wal.ErrVersion) {
+			p.task("survey", u.survey)
+		}
 	default:
 		return fmt.Errorf("engine: open unreplicated group %d: %w", p.spec.Group, err)
 	}
@@ -172,6 +185,12 @@ func (u *unreplicated) status(s PartitionStatus) PartitionStatus {
 
 // lostRanges returns the offsets that cannot be read.
 func (u *unreplicated) lostRanges() (out []DamagedRange) {
+	if u.remains != nil {
+		for _, s := range u.remains.Damaged {
+			out = append(out, DamagedRange{Base: s.Base, End: s.End, Everywhere: true})
+		}
+		return out
+	}
 	if lost, ok := errors.AsType[*wal.LostError](u.p.why); ok {
 		out = append(out, DamagedRange{Base: lost.From, End: lost.End, Everywhere: true})
 	}

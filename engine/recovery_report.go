@@ -16,7 +16,7 @@ type Report struct {
 	Answers  bool // if false, nothing is known of the node's replicas
 	Metadata MetadataResponse
 	// Busy lists the groups whose replica on this node leads, follows a leader, or may soon do so without help. Copies
-	// describes all other replicas of the node.
+	// describes all other replicas of the node, and the unreplicated logs that wait for a recovery.
 	Busy   []env.GroupID
 	Copies []Copy
 }
@@ -34,7 +34,8 @@ type Copy struct {
 	// Start and End are the offsets of the records that are known to be committed. They are -1 if the state machine
 	// is no log, or if the offsets are not known.
 	Start, End int64
-	// Targets are the nodes that should have a replica, and Others are all other nodes that may have one.
+	// Targets are the nodes that should have a replica, and Others are all other nodes that may have one. Both are
+	// empty if the partition is unreplicated.
 	Targets, Others []env.NodeID
 }
 
@@ -54,6 +55,13 @@ func (n *Node) Copies() (busy []env.GroupID, copies []Copy) {
 			copies = append(copies, c)
 		} else if !p.ended {
 			busy = append(busy, p.spec.Group)
+		}
+	}
+	for _, p := range n.unreplicated {
+		if u, ok := p.kind.(*unreplicated); ok {
+			if c, ok := u.fencedCopy(); ok {
+				copies = append(copies, c)
+			}
 		}
 	}
 	if m := n.managed; m != nil && m.state != nil {

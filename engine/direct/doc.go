@@ -94,7 +94,9 @@
 //     has an older durable end. If both slots are damaged, the log does not open.
 //   - A damaged batch below the checkpoint affects only reads of its records. The first read that
 //     finds the damage may fail, even if it began at undamaged batches. If a segment is missing or
-//     too short, the log does not open.
+//     too short, the log does not open until Mend has accepted the loss.
+//   - After the checkpoint, or if that is lost, Mend cuts a segment at damage that hides where the
+//     next batch begins, such as a lost sector. It does not help if the disk fails to read a file.
 //   - On a completely full disk, a trim does not remove segments that began after the last
 //     checkpoint.
 //   - The leader epoch is always 0.

@@ -29,8 +29,8 @@
 // read_around_compacted.go read what is intact in a segment that cannot be repaired. valid.go has the
 // invariants. leftover.go starts an empty log if the checkpoint is lost, and keeps
 // the old segments for reuse. If no other copy is left, rebuild.go makes a log of them, and give_up.go
-// opens a log that lacks files. inspect.go verifies single files without opening a log. alone.go and
-// salvage.go are for the logs of unreplicated partitions, which have no journal (package direct).
+// opens a log that lacks files. inspect.go verifies single files without opening a log. alone.go,
+// salvage.go and mend.go are for the logs of unreplicated partitions, which have no journal (package direct).
 // pool.go limits the open files of all logs of a node, and tails.go limits their memory. remove.go
 // removes the files of segments that are no longer needed.
 //
