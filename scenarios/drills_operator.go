@@ -15,12 +15,14 @@ var operatorDrill = drill{
 		usual := cluster.Defaults(s.Seed)
 		usual.Scenario = s.Scenario
 		*s = usual
-		s.Managed = true
+		s.Managed = sim.NewRand(s.Seed, "managed", 0).Chance(7, 8)
 		s.Operator = true
 		s.Nodes = pick(draw, 2, 3, 3, 3, 4, 5, 5)
 		s.Replication = 1 // the operator chooses its topics itself
 		s.MinISR = 1
-		s.Joiners = 9
+		if s.Managed {
+			s.Joiners = 9
+		}
 		s.DurationNs = int64(2 * drillLoad)
 		s.Workload = cluster.WorkloadSpec{Clients: 1, ProducesPerMinute: 1500, ValueBytes: 200}
 		// Only the clocks order two recoveries from the same state, and this operator needs no more than a second for
@@ -41,13 +43,17 @@ var operatorDrill = drill{
 				ForNs: drawNs(draw, 20*time.Millisecond, 3*time.Second), Count: pick(draw, 1, 1, 2),
 			}))
 		}
+		lose := cluster.LoseNode
+		if !s.Managed {
+			lose = cluster.LostDisk // a new machine takes the place of a lost one
+		}
 		rot := func(area string) cluster.Fault { return cluster.Fault{Kind: cluster.Rot, Area: area} }
 		for range draw.Pick(6) {
 			s.Faults = append(s.Faults, anyMember(s, draw, pick(draw,
 				rot(cluster.AreaSegment), rot(cluster.AreaSegment), rot(cluster.AreaSegment), rot(cluster.AreaSegment),
 				rot(cluster.AreaJournal), rot(cluster.AreaCheckpoint),
 				cluster.Fault{Kind: cluster.LostDisk}, cluster.Fault{Kind: cluster.LostDisk},
-				cluster.Fault{Kind: cluster.LoseNode},
+				cluster.Fault{Kind: lose},
 			)))
 		}
 	},

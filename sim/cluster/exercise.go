@@ -51,19 +51,24 @@ type site struct {
 	member bool // it is a node of the cluster now, and not lost
 	off    bool // the operator keeps its node from starting
 	forced bool // the operator has asked to remove it by force
+	wiped  bool // its disk was replaced, so it may have no copy of anything
 	stops  int  // how often its node has stopped itself since it last served
 }
 
 func runExercise(s Schedule, o Options) *Result {
 	c := withHosts(world.New(s, o.observation()), o)
-	for i, h := range c.hosts[:s.Nodes] {
-		c.topology.Metadata = append(c.topology.Metadata, engine.ReplicaInfo{Node: h.ID, ID: env.ReplicaID(i + 1)})
-	}
 	c.probes = probes.New(len(c.hosts), c.clients(), nil)
 	c.judge = judge.New(c.known, c.found, c.probes, o.OnEvent)
 	x := &exercise{Cluster: c, ledger: judge.NewLedger(c.judge), demands: map[string][]int64{}}
 	for _, h := range c.hosts {
 		x.sites = append(x.sites, &site{host: h, used: !h.Absent(), member: !h.Absent()})
+	}
+	if x.static() {
+		x.layOut()
+	} else {
+		for i, h := range c.hosts[:s.Nodes] {
+			c.topology.Metadata = append(c.topology.Metadata, engine.ReplicaInfo{Node: h.ID, ID: env.ReplicaID(i + 1)})
+		}
 	}
 	x.enter()
 	defer c.world.Enter()()
@@ -339,6 +344,9 @@ func (x *exercise) boot() bool {
 		x.format(s, engine.FormatFirst)
 	}
 	formed := x.await(bootBudget, func() bool {
+		if x.static() {
+			return !slices.ContainsFunc(x.members(), func(s *site) bool { return !s.Serves() })
+		}
 		return x.state != nil && judge.ActiveNodes(x.state) == x.Schedule.Nodes
 	})
 	if !formed {

@@ -20,7 +20,9 @@ func (x *exercise) tend() {
 	x.tendDifferences()
 	x.tendUnreplicated()
 	plan := x.plan()
-	x.tendMetadata(&plan)
+	if !x.static() {
+		x.tendMetadata(&plan)
+	}
 	for _, listed := range plan.Partitions {
 		for _, r := range x.plan().Partitions { // the command makes a plan of its own
 			if r.Group == listed.Group {
@@ -117,7 +119,9 @@ func (x *exercise) recoverPartition(r *engine.Recovery) {
 // survives reports whether a partition must go on without a command. The replica that is left can only know that it is
 // no old copy if another node has known it all along.
 func (x *exercise) survives(p *metadata.Partition) bool {
-	witness := func(s *site) bool { return !x.joined(s) && !s.Damage.Node && !slices.Contains(p.Holders(), s.ID) }
+	witness := func(s *site) bool {
+		return !x.joined(s) && !s.wiped && !s.Damage.Node && !slices.Contains(p.Holders(), s.ID)
+	}
 	return x.book(p).Survives && slices.ContainsFunc(x.members(), witness)
 }
 

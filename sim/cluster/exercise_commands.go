@@ -27,6 +27,9 @@ const (
 // steps returns what the operator of this run may do. A step is in the list as often as it is likely. Each run leaves
 // out some steps, so that the others occur in longer rows.
 func (x *exercise) steps(draw *sim.Rand) (steps []func()) {
+	if x.static() {
+		return x.staticSteps()
+	}
 	for _, one := range []struct {
 		weight int
 		step   func()

@@ -156,13 +156,13 @@ func (x *exercise) unhealthy() string {
 			return fmt.Sprintf("node %d does not serve%s", s.ID, s.Because())
 		}
 	}
-	if x.leader(view.MetadataGroup) == nil {
+	if !x.static() && x.leader(view.MetadataGroup) == nil {
 		return "there is no controller"
 	}
 	for n := range x.state.Nodes() {
 		if s := x.sites[n.ID-1]; s.member == (n.State == metadata.Gone) || n.State == metadata.Joining {
 			return fmt.Sprintf("node %d is %v", n.ID, n.State)
-		} else if s.member && s.process.node.Cluster() == nil {
+		} else if s.member && !x.static() && s.process.node.Cluster() == nil {
 			return fmt.Sprintf("node %d does not have the metadata", n.ID)
 		}
 	}
@@ -217,12 +217,12 @@ func (x *exercise) describeReplicas(p *metadata.Partition) (why string) {
 }
 
 // refuses writes to a partition, and says why that fails, or returns "". If the partition cannot have as many replicas
-// as its topic demands, the operator lowers the demand.
+// as its topic demands, the operator lowers the demand, which a static cluster does not allow.
 func (x *exercise) refuses(p *metadata.Partition) string {
 	b := x.book(p)
 	short := x.shortOfCopies(p)
 	code := x.probe(p, nil)
-	if code == engine.None {
+	if code == engine.None || (code == engine.NotEnoughReplicas && short && x.static()) {
 		return ""
 	}
 	if (code == engine.NotEnoughReplicas || b.Topic == engine.GroupTopic) && short {

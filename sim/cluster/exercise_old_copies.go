@@ -29,7 +29,7 @@ func (x *exercise) restoreIntoCluster() {
 	whole := !s.Damage.Any()
 	startNodes(s)
 	known := func() bool {
-		return s.Serves() && !slices.ContainsFunc(x.members(), func(o *site) bool { return !knowsProcess(o, s) })
+		return s.Serves() && !slices.ContainsFunc(x.members(), func(o *site) bool { return !x.knowsProcess(o, s) })
 	}
 	if !whole || !x.await(time.Second, known) {
 		return
@@ -47,10 +47,13 @@ func (x *exercise) restoreIntoCluster() {
 	}
 }
 
-// knowsProcess reports whether the metadata on a running node has the present process of another.
-func knowsProcess(s, of *site) bool {
-	if !s.Awake() || s.process.node.Cluster() == nil {
+// knowsProcess reports whether a running node knows the present process of another.
+func (x *exercise) knowsProcess(s, of *site) bool {
+	if !s.Awake() {
 		return false
+	}
+	if s.process.node.Cluster() == nil {
+		return x.static() && (s == of || s.process.node.Hears(of.ID))
 	}
 	n, _ := s.process.node.Cluster().Node(of.ID)
 	return n.Incarnation == of.process.Announced

@@ -62,6 +62,7 @@ func (x *exercise) tool(
 // emptied is called when a machine has got an empty disk.
 func (x *exercise) emptied(s *site) {
 	s.Blank = true
+	s.wiped = true
 	s.written = nil
 	s.tail = tail{}
 	x.ledger.Renewed(s.Host)
@@ -115,6 +116,8 @@ func (x *exercise) tendNodes() {
 			s.newcomer = true
 			s.Blank = true
 			s.machine.Join()
+		case known && !s.member && x.static():
+			x.rejoin(s)
 		case known && !gone && !s.member:
 			x.probes.ReachIf(x.removeLost(s) == executed, probes.LostNodeRemoved)
 		case gone && s.member && s.forced && len(x.members()) > 1:
@@ -180,7 +183,7 @@ func (x *exercise) restartAll() {
 // that never was.
 func (x *exercise) copyDirectory() {
 	s := oneOf(x.draw, x.members()...)
-	if !s.Serves() || s.forced || !x.registered(s) {
+	if !s.Serves() || s.forced || !x.registered(s) || (x.static() && s.wiped) {
 		return
 	}
 	x.stopNodes(oneOf(x.draw, Stop, Crash), s)
@@ -195,7 +198,7 @@ func (x *exercise) copyDirectory() {
 func (x *exercise) registered(s *site) bool {
 	own := s.process.node.Cluster()
 	if own == nil {
-		return false
+		return x.static()
 	}
 	n, _ := own.Node(s.ID)
 	return n.State == metadata.Active
@@ -264,7 +267,7 @@ func (x *exercise) usable(sites []*site) (usable []*site) {
 			continue
 		}
 		err := x.takeOver(s, bootBudget, func(r engine.Remains) error {
-			if n, _ := r.Cluster.Node(s.ID); n.Disk != 0 && n.State != metadata.Gone {
+			if n, _ := cmp.Or(r.Cluster, x.state).Node(s.ID); n.Disk != 0 && n.State != metadata.Gone {
 				usable = append(usable, s)
 			}
 			for _, c := range r.Copies {
@@ -277,7 +280,7 @@ func (x *exercise) usable(sites []*site) (usable []*site) {
 		}
 		x.tell("cannot recover node %d: %v", s.ID, err)
 		// A new node may not have got the metadata yet.
-		mayLack := s.Damage.Affects(view.MetadataGroup) || x.joined(s)
+		mayLack := s.Damage.Affects(view.MetadataGroup) || x.joined(s) || (x.static() && (s.wiped || s.Damage.Any()))
 		if !mayLack || !errors.Is(err, engine.ErrNoCopy) {
 			x.judge.Events.Refuses(s.Host, fmt.Sprintf("node %d cannot be recovered", s.ID), err)
 		}
@@ -332,11 +335,11 @@ func (x *exercise) continueAlone(s *site, leftNs sim.Time) {
 	x.probes.Reach(probes.TakenOver)
 	x.ledger.TookOver(s.Host)
 	x.offline = false
-	old := x.state
-	x.state = nil
 	startNodes(s)
-	if !x.await(patience, func() bool { return x.state != nil || s.Blank || s.stops >= mostStops }) || x.state == nil {
-		x.state = old
+	if old := x.state; !x.static() {
+		x.state = nil
+		x.await(patience, func() bool { return x.state != nil || s.Blank || s.stops >= mostStops })
+		x.state = cmp.Or(x.state, old)
 	}
 	x.ledNs = x.Now()
 	x.sleep(x.draw.Duration(0, 2*time.Second))
@@ -365,6 +368,10 @@ func (x *exercise) returns(s *site) {
 
 // regrow adds nodes to a recovered cluster, and gives each partition replicas on them.
 func (x *exercise) regrow() {
+	if x.static() {
+		x.tendNodes()
+		return
+	}
 	for range 1 + x.draw.Pick(3) {
 		x.addNode()
 	}

@@ -166,9 +166,6 @@ func (s *Schedule) checkOperator(c *fieldCheck) {
 	if !s.Operator {
 		return
 	}
-	if c.err == nil && !s.Managed {
-		c.err = &fieldError{"managed", "only a managed cluster has an operator"}
-	}
 	for i := range s.Faults {
 		c.oneOf(fmt.Sprintf("faults[%d].kind", i), s.Faults[i].Kind,
 			Crash, PowerLoss, Stop, Pause, Partition, OneWay, Clog, Rot, LostDisk, LoseNode)

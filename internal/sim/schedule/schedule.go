@@ -88,7 +88,7 @@ type Schedule struct {
 	Beyond bool `json:"beyond,omitempty"`
 
 	// Operator replaces the load by an operator who tries anything, and a client that writes to all partitions. It
-	// needs a managed cluster, and allows any damage.
+	// allows any damage.
 	Operator bool `json:"operator,omitempty"`
 
 	// MachineClocks makes the programs of simtest.Replicated read the clocks of their machines. Without it, they have

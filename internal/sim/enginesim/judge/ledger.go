@@ -242,9 +242,13 @@ func (c *Ledger) TakesOver(h *view.Host, remains *engine.Remains, leftNs sim.Tim
 			o := &remains.Copies[i]
 			return r.offset >= o.End+o.Unsure || (!held[r] && (!o.Whole || r.offset >= o.End))
 		})
-		b.places = [][]env.NodeID{{h.ID}}
 		b.Survives = false
 		b.Destroyed = i >= 0 && len(damagedSegments(h, remains.Copies[i].Group)) > 0
+		b.leader = 0
+		if remains.Cluster == nil { // in a static cluster, all partitions stay where they are
+			continue
+		}
+		b.places = [][]env.NodeID{{h.ID}}
 		if t := remains.Cluster.Topic(b.Topic); t == nil || t.Group(b.Partition) == 0 {
 			b.group = 0 // a partition with this number will be a new one
 			c.forfeitOffsetsOf(b)
@@ -252,7 +256,6 @@ func (c *Ledger) TakesOver(h *view.Host, remains *engine.Remains, leftNs sim.Tim
 				b.epoch = 0
 			}
 		}
-		b.leader = 0
 	}
 }
 
