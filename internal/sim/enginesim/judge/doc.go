@@ -38,7 +38,7 @@
 //	recovery*.go      whether the cluster recovers; lost.go has proofs that it cannot
 //	leftovers*.go     work that idle nodes still have in progress; unused.go has files that nobody needs
 //
-//	ledger*.go        the records and epochs of a run in which an operator tries anything
+//	ledger*.go        the records, offsets and epochs of a run in which an operator tries anything
 //
 // The packages below this one are simple models of a log, of consumer groups, and of access rules and quotas.
 package judge
