@@ -291,3 +291,21 @@ func TestRestartBeforeAnAdoption(t *testing.T) {
 		t.Errorf("hard state %+v", hs)
 	}
 }
+
+// TestAFenceDuringAWriteAtAHighIndex fences a group whose entries are being written. After a takeover, the indexes of
+// a group are so high that work for each of them would never end.
+func TestAFenceDuringAWriteAtAHighIndex(t *testing.T) {
+	const index = 1 << 60
+	n := newNode(t, 1, smallConfig(), 2)
+	n.open()
+	n.j.Fence(2, errors.New("taken over"))
+	n.adopt(2, 107, index, 1)
+	n.j.Append(2, journal.HardState{Term: 1}, span(index+1, index+1, 1, "new"), func() {})
+	n.j.Fence(2, errors.New("removed"))
+	drained := false
+	n.j.Drained(2, func() { drained = true })
+	n.run(func() bool { return drained })
+	if s := n.j.Stats(); s.PinnedBytes != 0 {
+		t.Errorf("%d bytes are still pinned", s.PinnedBytes)
+	}
+}

@@ -76,11 +76,11 @@ func (w *window) cut(from uint64, m *memory) {
 func (v *View) unpin() {
 	w := &v.window
 	pin := min(v.applied, v.durable, v.log.last) + 1
-	for ; w.pin < pin; w.pin++ {
-		if w.pin >= w.first && w.pin-w.first < uint64(len(w.entries)) {
-			v.journal.memory.pinned -= entryCost(w.entries[w.pin-w.first])
-		}
+	// Only the entries in memory are visited, because the pin of a group that was fenced starts again at 0.
+	for i := max(w.pin, w.first); i < min(pin, w.first+uint64(len(w.entries))); i++ {
+		v.journal.memory.pinned -= entryCost(w.entries[i-w.first])
 	}
+	w.pin = max(w.pin, pin)
 }
 
 // shrink removes the oldest entries while the budget is exceeded.
