@@ -34,6 +34,7 @@ var goldenCommands = []struct {
 	{"010b020203", metadata.CancelReassign{Groups: []env.GroupID{2, 3}}},
 	{"010c02020102" + "0a09", metadata.Settled{Group: 2, Nodes: []env.NodeID{1, 2}, ConfigIndex: 10, WishVersion: 9}},
 	{"010de807", metadata.AllocateProducers{Count: 1000}},
+	{"011c0205", metadata.ReportHolder{Group: 2, Node: 5}},
 	{"0116", metadata.EnableTransactions{}},
 	{"01170174071000", metadata.AddPartitions{Name: "t", ID: 7, Total: 8, Revised: true}},
 	{"011801" + "02010300", moveTo(2, 3)},

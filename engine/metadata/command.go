@@ -56,8 +56,9 @@ const (
 	kindReassignRevised       kind = 24
 	kindCancelReassignRevised kind = 25
 
-	kindPlaceAlone kind = 26
-	kindSkipIDs    kind = 27
+	kindPlaceAlone   kind = 26
+	kindSkipIDs      kind = 27
+	kindReportHolder kind = 28
 )
 
 // Command is a change of the state. Only types of this package implement it.
@@ -95,6 +96,7 @@ var bodies = [...]func(r *reader) Command{
 	kindEnableTransactions: func(*reader) Command { return EnableTransactions{} },
 	kindPlaceAlone:         readPlaceAlone,
 	kindSkipIDs:            readSkipIDs,
+	kindReportHolder:       readReportHolder,
 
 	kindAddPartitionsRevised:  revised(readAddPartitions),
 	kindReassignRevised:       revised(readReassign),

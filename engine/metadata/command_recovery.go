@@ -7,8 +7,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// IsRecovery reports whether a command is one of those that record a recovery. The release 0.8.0 knows neither.
-func IsRecovery(c Command) bool { return c.kind() == kindPlaceAlone || c.kind() == kindSkipIDs }
+// IsRecovery reports whether a command is one of those that record a recovery. The release 0.8.0 knows none.
+func IsRecovery(c Command) bool { return c.kind() >= kindPlaceAlone && c.kind() <= kindReportHolder }
 
 // PlaceAlone makes one node the only target replica of a partition that was recovered from this node's copy. Unlike
 // Reassign, it does so whatever min.insync.replicas is. The setting stays, and applies again when the partition has
@@ -79,4 +79,46 @@ func (c SkipIDs) apply(t *transaction) (Answer, *Error) {
 	t.nextTopic = max(t.nextTopic, c.Topic)
 	t.nextGroup = max(t.nextGroup, c.Group)
 	return Done{Changed: t.changed}, nil
+}
+
+// ReportHolder adds a node to the holders of a partition. The node sends it if it leads the partition although the
+// metadata knows of no replica there, because a recovery has continued with a copy that a move had left behind. The
+// partition then moves from this node to its targets. The command may be repeated. The answer is of type Done.
+type ReportHolder struct {
+	Group env.GroupID
+	Node  env.NodeID
+}
+
+func (c ReportHolder) kind() kind { return kindReportHolder }
+
+func (c ReportHolder) body(dst []byte) []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(dst, uint64(c.Group)), uint64(c.Node))
+}
+
+func readReportHolder(r *reader) Command {
+	return ReportHolder{env.GroupID(r.Uvarint()), env.NodeID(r.Uvarint())}
+}
+
+func (c ReportHolder) apply(t *transaction) (Answer, *Error) {
+	p, bad := t.livePartition(c.Group)
+	switch {
+	case bad != nil:
+		return nil, bad
+	case slices.Contains(p.Holders(), c.Node):
+		return Done{}, nil
+	case p.Unreplicated:
+		return nil, reject(InvalidReplicaAssignment, "%s is unreplicated and cannot move", t.describe(p))
+	}
+	nodes := []env.NodeID{c.Node}
+	if bad := t.checkNodes(t.describe(p), nodes, nodes); bad != nil { // the node may be draining
+		return nil, bad
+	}
+	next := *p
+	next.WishVersion = t.index // a late report of the old group must not end this move
+	next.Tried = slices.Sorted(slices.Values(slices.Concat(p.Tried, nodes)))
+	if !p.Moving() {
+		next.Before = p.Wish
+	}
+	t.putPartition(p, &next)
+	return Done{Changed: true}, nil
 }

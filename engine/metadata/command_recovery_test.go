@@ -55,3 +55,27 @@ func TestAMoveEndsAfterARecoveryFromAShorterLog(t *testing.T) {
 	c.do(metadata.PlaceAlone{Group: g, Node: 2})
 	move(50, 2, 3)
 }
+
+func TestAReportedHolderStaysUntilThePartitionHasLeftIt(t *testing.T) {
+	c := newCluster(t, "", "", "")
+	c.do(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1}}})
+	g := c.Topic("t").Group(0)
+	settle := func(version uint64) {
+		c.do(metadata.Settled{Group: g, Nodes: []env.NodeID{1}, ConfigIndex: 7, WishVersion: version})
+	}
+	earlier := c.Partition(g).WishVersion
+	c.do(metadata.DrainNode{Node: 3})
+	c.refused(metadata.InvalidReplicaAssignment, metadata.ReportHolder{Group: g, Node: 9}, "node 9")
+	for range 2 {
+		c.do(metadata.ReportHolder{Group: g, Node: 3})
+		settle(earlier)
+		if p := c.Partition(g); !slices.Equal(p.Leaving(), []env.NodeID{3}) {
+			t.Fatalf("the partition is %+v", p)
+		}
+	}
+	if _, _, err := c.Do(c.Version()+1, metadata.RemoveNode{Node: 3}); err == nil {
+		t.Error("the node can be removed while it has the partition")
+	}
+	settle(c.Partition(g).WishVersion)
+	c.do(metadata.RemoveNode{Node: 3})
+}

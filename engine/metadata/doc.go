@@ -141,7 +141,7 @@
 //   - These commands may be repeated, and change nothing the second time: RegisterNode, RemoveNode,
 //     DrainNode, UndrainNode, CreateTopic with a token (a random number that identifies the
 //     command), DeleteTopic with an id, ReportDropped, AlterTopic, Reassign, CancelReassign,
-//     Settled, AlterUser, CreateRules, DeleteRules, AlterQuota, EnableTransactions.
+//     Settled, AlterUser, CreateRules, DeleteRules, AlterQuota, EnableTransactions, ReportHolder.
 //   - Every command that DecodeCommand accepts can be applied to every state that Decode accepts.
 //     Both can be encoded again. Decode accepts every state that commands can reach.
 //
@@ -199,6 +199,7 @@
 //	25 CancelReassign     as 11, revised
 //	26 PlaceAlone         group, node
 //	27 SkipIDs            topic id, group
+//	28 ReportHolder       group, node
 //
 // Settings with keys from 7 on need the kinds 14 and 15, because the first release does not know
 // these keys. It would decode and reject a command of kind 5 or 8 with such a key, while later

@@ -31,9 +31,9 @@ type Partition struct {
 	// Before is the list of the previous target replicas while the partition moves to the nodes in
 	// Wish. It is nil once the group has reported that the move is complete.
 	Before []env.NodeID
-	// Tried lists the nodes that were in Wish earlier during this move and may still have a
-	// replica. It leaves out the nodes that are now in Wish or in Before. The list is in ascending
-	// order.
+	// Tried lists the nodes that may still have a replica, because they were in Wish earlier during
+	// this move or have sent ReportHolder. It leaves out the nodes that are now in Wish or in Before.
+	// The list is in ascending order.
 	Tried []env.NodeID
 	// Settled is the index, in the group's own log, of the configuration that the group reported
 	// last. It is 0 before the first report, and after a recovery.
