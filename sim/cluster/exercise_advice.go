@@ -18,6 +18,7 @@ import (
 func (x *exercise) tend() {
 	x.tendNodes()
 	x.tendDifferences()
+	x.tendDroppedOut()
 	x.tendUnreplicated()
 	plan := x.plan()
 	if !x.static() {

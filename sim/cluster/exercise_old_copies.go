@@ -189,6 +189,22 @@ func (x *exercise) tendDifferences() {
 	}
 }
 
+// tendDroppedOut recovers the cluster if a partition of the consumer groups has lost its majority, because a replica
+// that contradicted its leader has dropped out. The manual advises that if offsets cannot be committed.
+func (x *exercise) tendDroppedOut() {
+	leaderless := func(d engine.Difference) bool {
+		return d.Topic == engine.GroupTopic && x.leader(d.Group) == nil
+	}
+	reports := func(s *site) bool { return slices.ContainsFunc(s.process.node.Differences(), leaderless) }
+	mayGoOn := func() bool {
+		away := slices.ContainsFunc(x.members(), func(s *site) bool { return !s.Awake() })
+		return away || x.InForce(separates) || !slices.ContainsFunc(x.members(), reports)
+	}
+	if !x.await(leaderlessFor, mayGoOn) {
+		x.recoverCluster(x.members())
+	}
+}
+
 // choose takes any side of a partition whose replicas differ, and the longest log of that side. It waits while a node
 // is silent, or has a replica that may still stop or go on.
 func (x *exercise) choose(p *metadata.Partition, stopped []*site) {
