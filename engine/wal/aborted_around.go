@@ -22,7 +22,12 @@ func (l *Log) abortedAround(t *env.Task, s *segment, from int64) *index {
 		return nil
 	}
 	if known.aborted == nil {
-		known.aborted = l.intactMarkers(t, s)
+		r := &batchReader{l: l, s: s}
+		markers := r.intactMarkers(t)
+		if r.failed { // the error may pass, so only this reader uses the result
+			known = &index{}
+		}
+		known.aborted = markers
 	}
 	if slices.ContainsFunc(known.aborted[known.abortedFrom(from):], func(a Aborted) bool {
 		return a.ProducerID == unknownProducer
@@ -40,7 +45,8 @@ func (l *Log) abortedAround(t *env.Task, s *segment, from int64) *index {
 
 // intactMarkers reads the part of a segment whose index is not in memory, and returns the transactions that it aborts.
 // The result is not nil. A damaged batch is no such marker if it has another length.
-func (l *Log) intactMarkers(t *env.Task, s *segment) []Aborted {
+func (r *batchReader) intactMarkers(t *env.Task) []Aborted {
+	s := r.s
 	all := []Aborted{}
 	unsure := Aborted{ProducerID: unknownProducer, Marker: math.MaxInt64}
 	e := s.extent
@@ -48,7 +54,6 @@ func (l *Log) intactMarkers(t *env.Task, s *segment) []Aborted {
 		e = *s.unloaded
 	}
 	markerBytes := int64(len(record.Marker{}.Batch()))
-	r := &batchReader{l: l, s: s}
 	at := indexEntry{Offset: s.Base}
 	for skipped := false; at.Pos < e.Bytes; {
 		batch, next, err := r.batch(t, at)

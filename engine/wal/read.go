@@ -216,19 +216,12 @@ func (l *Log) pick(s *segment, from indexEntry, window []byte, offset, limit int
 // index file. If that file is missing or damaged, it builds the index from the segment. Only one
 // reader does that at a time, because all the others would repeat its work on a disk that may be slow already.
 func (l *Log) indexOf(t *env.Task, s *segment) (*index, error) {
-	for s.indexWaits != nil {
-		t.Await(func(done func()) { s.indexWaits = append(s.indexWaits, done) })
-	}
+	s.awaitIndex(t)
 	if s.index != nil && s.unloaded == nil {
 		return s.index, nil
 	}
 	s.indexWaits = []func(){}
-	defer func() {
-		for _, wake := range s.indexWaits {
-			l.env.Clock.Post(wake)
-		}
-		s.indexWaits = nil
-	}()
+	defer l.wakeIndexWaits(s)
 	e := s.extent
 	if s.unloaded != nil {
 		e = *s.unloaded
@@ -247,6 +240,21 @@ func (l *Log) indexOf(t *env.Task, s *segment) (*index, error) {
 	}
 	l.mergeIndex(s, x, scanned)
 	return s.index, nil
+}
+
+// awaitIndex returns when no other reader loads or builds the segment's index.
+func (s *segment) awaitIndex(t *env.Task) {
+	for s.indexWaits != nil {
+		t.Await(func(done func()) { s.indexWaits = append(s.indexWaits, done) })
+	}
+}
+
+// wakeIndexWaits lets the readers in awaitIndex go on.
+func (l *Log) wakeIndexWaits(s *segment) {
+	for _, wake := range s.indexWaits {
+		l.env.Clock.Post(wake)
+	}
+	s.indexWaits = nil
 }
 
 // mergeIndex keeps x in memory as the index of a segment. The index was read from a file or, if

@@ -83,6 +83,7 @@ type batchReader struct {
 	s      *segment
 	pos    int64 // of the buffer
 	buffer []byte
+	failed bool // the disk has not returned some bytes that were asked for
 }
 
 // bytes returns at least n bytes from a position on, or all that are left.
@@ -94,6 +95,7 @@ func (r *batchReader) bytes(t *env.Task, pos, n int64) ([]byte, error) {
 	b, err := r.l.readSegment(t, r.s, pos, int(min(max(n, scanBytes), left)))
 	if err != nil { // the sector that cannot be read may lie further ahead
 		if b, err = r.l.readSegment(t, r.s, pos, int(n)); err != nil {
+			r.failed = true
 			return nil, err
 		}
 	}

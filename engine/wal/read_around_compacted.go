@@ -72,7 +72,11 @@ func (l *Log) readAroundCompacted(t *env.Task, s *segment, offset, limit int64, 
 
 // readSpan returns the batches from an entry of the index x up to the next one, with confirmed base offsets.
 func (l *Log) readSpan(t *env.Task, s *segment, x *index, from indexEntry, to int64) ([]foundBatch, error) {
-	found, err := l.findBatches(t, s, from.Pos, to)
+	p, err := l.readSegment(t, s, from.Pos, int(to-from.Pos))
+	if err != nil {
+		return nil, err
+	}
+	found, err := l.findBatches(s, p)
 	if err != nil {
 		return nil, err
 	}
@@ -87,12 +91,8 @@ func (l *Log) readSpan(t *env.Task, s *segment, x *index, from indexEntry, to in
 	return found, nil
 }
 
-// findBatches divides the bytes between two positions of a segment into batches. It does not check their base offsets.
-func (l *Log) findBatches(t *env.Task, s *segment, from, to int64) (found []foundBatch, err error) {
-	p, err := l.readSegment(t, s, from, int(to-from))
-	if err != nil {
-		return nil, err
-	}
+// findBatches divides bytes of a segment into batches. It does not check their base offsets.
+func (l *Log) findBatches(s *segment, p []byte) (found []foundBatch, err error) {
 	for len(p) > 0 {
 		h, err := record.ParseHeader(p)
 		if err == nil {
@@ -114,16 +114,47 @@ func (l *Log) findBatches(t *env.Task, s *segment, from, to int64) (found []foun
 	return found, nil
 }
 
+// hopeless says why no index can be built from the bytes that a segment had after a number of repairs.
+type hopeless struct {
+	why     error
+	repairs int
+}
+
 // indexAround returns the index of a damaged compacted segment. If it is lost, indexAround builds one. That is not
-// stored, because its entry after a damaged batch may have a later offset than the lost one.
+// stored, because its entry after a damaged batch may have a later offset than the lost one. Consumers
+// try again and again, so only one of them builds it, and only a repair or a failed read leads to another attempt.
 func (l *Log) indexAround(t *env.Task, s *segment) (*index, error) {
+	s.awaitIndex(t)
 	if s.index != nil && s.unloaded == nil {
 		return s.index, nil
 	}
 	if s.intact != nil && len(s.intact.bases) > 0 {
 		return s.intact, nil
 	}
-	found, err := l.findBatches(t, s, 0, s.Bytes)
+	repairs := s.repairs
+	if s.hopeless.why != nil && s.hopeless.repairs == repairs {
+		return nil, s.hopeless.why
+	}
+	s.indexWaits = []func(){}
+	defer l.wakeIndexWaits(s)
+	p, err := l.readSegment(t, s, 0, int(s.Bytes))
+	if err != nil {
+		return nil, err
+	}
+	x, err := l.buildAround(t, s, p)
+	if err != nil {
+		s.hopeless = hopeless{why: err, repairs: repairs}
+		return nil, err
+	}
+	if s.intact != nil { // otherwise the segment was repaired meanwhile
+		s.intact = x
+	}
+	return x, nil
+}
+
+// buildAround builds the index of a damaged compacted segment from all its bytes.
+func (l *Log) buildAround(t *env.Task, s *segment, p []byte) (*index, error) {
+	found, err := l.findBatches(s, p)
 	if err != nil {
 		return nil, err
 	}
@@ -141,9 +172,6 @@ func (l *Log) indexAround(t *env.Task, s *segment) (*index, error) {
 		}
 		x.addCompacted(b.encodedBase(), offset, pos, s.Interval)
 		pos += int64(len(b.bytes))
-	}
-	if s.intact != nil { // otherwise the segment was repaired meanwhile
-		s.intact = x
 	}
 	return x, nil
 }

@@ -58,6 +58,7 @@ type segment struct {
 	unloaded     *extent  // part at the beginning for which `index` has no entries; nil if there is none
 	hasIndexFile bool     // there is a file with the index
 	indexWaits   []func() // wake the readers that wait while another one loads the index; nil if none does that
+	hopeless     hopeless // the last failure of indexAround
 
 	issued       int64   // number of bytes that were given to the disk, whether they are written already or not
 	waiting      []piece // writes that failed because the disk is full, and the later writes behind them
