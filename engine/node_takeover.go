@@ -309,12 +309,21 @@ func partitionName(topic string, number int32) string { return fmt.Sprintf("%s/%
 // alone, and this must be true before the new metadata is stored. If the process ends before that,
 // the next attempt skips the partitions that can already continue alone.
 func (n *Node) continueAlone(t *env.Task, r *Remains) error {
+	var last *partition // the last group to be taken over
 	for i, p := range n.replicated {
 		if c := &r.Copies[i]; c.Usable && (!c.Stands || p.givesOutIDs()) {
+			last = cmp.Or(last, p)
 			if err := p.replica.ReadRest(t); err != nil {
 				return fmt.Errorf("engine: the end of group %d cannot be read: %w", p.spec.Group, err)
 			}
 		}
+	}
+	// The directory may be a snapshot, and a lost node that returns and knows better must not stop this one. Disown
+	// begins a journal file, which releases the entries of fenced replicas, so all checkpoints must come before it.
+	// The last step must come after it, because nobody repeats a takeover that looks complete.
+	disown := func() { t.Await(n.journal.Disown) }
+	if last == nil {
+		disown()
 	}
 	for i, p := range slices.Backward(n.replicated) {
 		c := &r.Copies[i]
@@ -324,15 +333,16 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 		case c.Stands && !p.givesOutIDs():
 			err = p.replica.RaiseTerm(t)
 		default:
-			c.Replica, err = p.replica.TakeOver(t, p.sole(r, c))
+			sole := p.sole(r, c)
+			if p == last {
+				sole.Checkpointed = disown
+			}
+			c.Replica, err = p.replica.TakeOver(t, sole)
 		}
 		if err != nil {
 			return fmt.Errorf("engine: group %d cannot continue alone: %w", p.spec.Group, err)
 		}
 	}
-	// The directory may be a snapshot. A lost node that returns and knows better must not stop this one. This comes
-	// last, because it begins a journal file, which releases the entries of replicas that are still fenced.
-	t.Await(n.journal.Disown)
 	return nil
 }
 

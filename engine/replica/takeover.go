@@ -154,6 +154,9 @@ type Sole struct {
 	// Reason is the error that the journal stores for this node's old replica when TakeOver fences
 	// that replica. The node continues with a new replica id.
 	Reason error
+	// Checkpointed, if set, is called when the new checkpoint is durable, and the journal still has the old replica.
+	// The old entries are no longer needed then, but ReadAll would report an interrupted takeover.
+	Checkpointed func()
 }
 
 // TakeOver makes this node the only voter of the group, as described by s. The result is durable
@@ -192,6 +195,9 @@ func (r *Replica) TakeOver(t *env.Task, s Sole) (env.ReplicaID, error) {
 	checkpoint, err := env.AwaitResult(t, func(done func(machine.Checkpoint, error)) { r.machine.Checkpoint(state.encode(), done) })
 	if err != nil {
 		return 0, fmt.Errorf("checkpoint: %w", err)
+	}
+	if s.Checkpointed != nil {
+		s.Checkpointed()
 	}
 	return id, r.restartAs(t, id, checkpoint, s.Reason)
 }
