@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/internal/durable"
 )
 
@@ -89,7 +90,8 @@ func (n *Node) screenCall(ctx context.Context, from env.NodeID, cluster uint64) 
 }
 
 // isAlone reports whether the only first node of a cluster has never had another node in it. That is not known while
-// the node recovers.
+// the node starts. A node that was restored or recovered is not alone in this sense: an operator has chosen its
+// directory, which may be older than the other nodes.
 func isAlone(e *engine.Node, self env.NodeID) (alone, known bool) {
 	if e.Founds() {
 		return true, true
@@ -98,7 +100,7 @@ func isAlone(e *engine.Node, self env.NodeID) (alone, known bool) {
 		return false, false
 	}
 	r := e.Replica(metadataGroup)
-	if r == nil || r.Fenced() != nil || e.Cluster() == nil {
+	if r == nil || r.Fenced() != nil || e.Cluster() == nil || replica.Takeovers(r.AppliedIndex()) > 0 {
 		return false, true
 	}
 	if members := r.Membership().Members; len(members) != 1 || members[0].ID != r.Self() {

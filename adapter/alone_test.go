@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
@@ -92,4 +93,29 @@ func TestAClusterThatALoneNodeHasBegunEndsForGood(t *testing.T) {
 
 	lone.cfg.Nodes = pods[1].cfg.Nodes
 	endsAsClaimed(t, adapter.ServeFormatted, lone) // it may have acknowledged records, so its directory stays
+}
+
+// TestARecoveredNodeDoesNotEndWhenALostOneCalls recovers a directory that has never known the caller, like a backup
+// from before the cluster grew.
+func TestARecoveredNodeDoesNotEndWhenALostOneCalls(t *testing.T) {
+	shorttest.Skip(t)
+	t.Parallel()
+	pods := grownFromOne(t)
+	lone := pods[0]
+	pods[1].stop()
+	pods[2].stop()
+	lone.start()
+	lone.logged("node is serving")
+	lone.stop()
+	if err := adapter.Recover(t.Context(), lone.cfg, func(engine.Remains) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+
+	pods[1].start()
+	lone.start()
+	lone.logged("node 2 is not a node of this cluster")
+	topic := metadata.CreateTopic{Name: "later", Partitions: 1, Factor: 1}
+	if err := admin(t, lone.cfg).CreateTopic(t.Context(), topic); err != nil {
+		t.Fatal(err)
+	}
 }

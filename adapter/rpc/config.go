@@ -41,8 +41,9 @@ type Config struct {
 	// demands either this proof or a certificate for servers.
 	Secret []byte
 
-	// Screen, if set, is asked before anything else about each stream that a node of any cluster opens to this
-	// node's number. It may wait. After an error, the stream is closed, and the caller soon tries again.
+	// Screen, if set, is asked about each stream that a node of any cluster opens to this node's number. The caller has
+	// shown the certificate or the secret that the server demands, but may have another cluster id or token. Screen may
+	// wait. After an error, the stream is closed, and the caller soon tries again.
 	Screen func(ctx context.Context, from env.NodeID, cluster uint64) error
 
 	Log *slog.Logger // default slog.Default()
