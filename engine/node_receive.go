@@ -56,6 +56,9 @@ func (n *Node) Receive(from env.NodeID, lane env.Lane, b []byte) {
 			detach(m.Raft.GetEntries(), len(b))
 			p.noteArrears(from, m.Raft, now)
 			p.askNewLeader(m.Raft)
+			if p.phase == phaseRepairing {
+				p.noteSign(m.Raft)
+			}
 			p.replica.Step(from, frame.Disk, m)
 		default:
 			n.drop(drops.MessageNoReplica, from)

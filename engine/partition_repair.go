@@ -21,6 +21,7 @@ type repair struct {
 	// noCheckpoint is true if the log did not open because it has no good checkpoint.
 	noCheckpoint bool
 	wake         func() // ends the pause before the next attempt; nil if there is none
+	signs        signs  // noted only while the log does not open
 }
 
 func (r *repair) wakeUp() {
@@ -222,9 +223,9 @@ func (p *partition) unasked(b wal.BadFile) bool {
 }
 
 // maxGone is the number of attempts after which this node stops trying to repair a file that all
-// other replicas have deleted. The limit applies only if the log cannot be opened without the file.
-// After the last attempt, the replica is fenced, comes back under a fresh id, and receives the log as
-// the other replicas have it.
+// other replicas have deleted. The limit applies only if the log cannot be opened without the file, and if
+// the others can replace this replica. After the last attempt, the replica is fenced, comes back under a fresh id, and
+// receives the log as the other replicas have it.
 const maxGone = 3
 
 // repairFailed records why a file is still damaged, and returns how long to wait before the next
@@ -242,7 +243,7 @@ func (p *partition) repairFailed(b wal.BadFile, err error) time.Duration {
 		r.traced = true
 		p.trace(env.Event{Kind: env.EventUnrepairable, Offset: b.Base, Length: b.End - b.Base})
 	}
-	if r.gone++; !errors.Is(err, ship.ErrGone) || p.needsSilentReplica() {
+	if r.gone++; !errors.Is(err, ship.ErrGone) || p.needsSilentReplica() || !p.othersCanReplace() {
 		r.gone = 0
 	}
 	if p.phase != phaseRepairing {

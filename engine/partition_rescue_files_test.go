@@ -141,3 +141,87 @@ func TestATakeoverRebuildsALogWithoutACheckpoint(t *testing.T) {
 		}
 	}
 }
+
+// TestAReplicaThatNobodyCanReplaceKeepsItsCheckpoint lets the last copy lack a segment. The other nodes have lost their
+// disks, or have new replicas that could not copy the segment, and say that it is gone.
+func TestAReplicaThatNobodyCanReplaceKeepsItsCheckpoint(t *testing.T) {
+	for name, c := range map[string]struct {
+		on, movesTo []env.NodeID
+		recovered   bool
+	}{
+		"a new disk":     {on: []env.NodeID{7, 6}},
+		"a move":         {on: []env.NodeID{7}, movesTo: []env.NodeID{7, 6}, recovered: true},
+		"a move to two":  {on: []env.NodeID{7}, movesTo: []env.NodeID{5, 6}, recovered: true},
+		"a new replica":  {on: []env.NodeID{7, 6}, recovered: true},
+		"two new copies": {on: []env.NodeID{7, 6, 5}, recovered: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := withRecords(t, 7, c.on...)
+			w.writeSegments(groupOfA)
+			last := w.nodes[6]
+			segment := last.filesOfA(".log")[1]
+			for _, node := range c.on {
+				w.nodes[node-1].crash()
+			}
+			last.disk.LoseEntry(segment)
+			for _, node := range c.on[1:] {
+				w.nodes[node-1].getsNewDisk()
+			}
+			last.start()
+			if c.recovered { // new replicas then need a snapshot
+				w.onlyRecovery()
+				w.recoverAll()
+			}
+			if c.movesTo != nil {
+				w.move(groupOfA, c.movesTo...)
+			}
+			w.sleep(10 * time.Second)
+			last.crash()
+			last.disk.LoseEntry(segment)
+			last.start()
+			w.sleep(time.Minute)
+			if r := w.onlyRecovery(); r.Copy.Node != last.id || r.Copy.End != recordsInA || len(r.Damaged) != 1 {
+				t.Fatalf("the plan is %+v", r)
+			}
+			w.recoverAll()
+			w.sleep(5 * time.Second)
+			if got := last.unreadable(recordsInA); !slices.Equal(got, []int64{3, 4, 5}) {
+				t.Errorf("the log lacks %v", got)
+			}
+		})
+	}
+}
+
+// TestAReplicaGivesWayIfTheOthersHaveDeletedWhatItLacks needs no operator, although one of two replicas is no quorum.
+func TestAReplicaGivesWayIfTheOthersHaveDeletedWhatItLacks(t *testing.T) {
+	for _, on := range [][]env.NodeID{{2, 3}, {1, 2, 3}} {
+		w := withRecords(t, 3, on...)
+		w.writeSegments(groupOfA)
+		h := w.nodes[2]
+		first := h.filesOfA(".log")[0]
+		for _, node := range on { // the leader accepts it
+			one := w.nodes[node-1]
+			ask(t, one, func(done func(engine.DeleteRecordsResponse)) {
+				one.node.DeleteRecords(engine.DeleteRecordsRequest{Topic: "a", Offset: 6, LeaderEpoch: -1}, done)
+			})
+		}
+		h.crash()
+		h.disk.LoseEntry(first)
+		for _, node := range on[:len(on)-1] {
+			one := w.nodes[node-1]
+			one.do(one.node.Replica(groupOfA).CheckpointSoon)
+		}
+		w.sleep(10 * time.Second)
+		if slices.Contains(w.nodes[1].filesOfA(".log"), first) {
+			t.Fatalf("on %v: %s was not deleted", on, first)
+		}
+		old := h.node.Replica(groupOfA).Self()
+		h.start()
+		w.inSyncOn(groupOfA, len(on))
+		w.sleep(30 * time.Second)
+		w.inSyncOn(groupOfA, len(on))
+		if now := h.node.Replica(groupOfA).Self(); now == old {
+			t.Errorf("on %v: replica %d was not replaced", on, old)
+		}
+	}
+}

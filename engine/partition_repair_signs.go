@@ -1,0 +1,61 @@
+package engine
+
+import (
+	"slices"
+	"time"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/lockstep-log/lockstep/engine/env"
+)
+
+// A new replica that has nothing yet says that a file is gone, just like one that has deleted it. So that answer does
+// not show that a better copy exists. A replica whose log does not open takes no part in its group, but sees from the
+// messages of the others whether they can replace it. If they cannot, it keeps its checkpoint and its journal for an
+// operator's recovery.
+
+// signs says until when the messages of other replicas count as a sign of a leader, or of a voter without one.
+type signs struct{ leader, candidate time.Duration }
+
+func (p *partition) noteSign(m *raftpb.Message) {
+	n := p.node
+	until := n.env.Clock.Monotonic() + n.transferTimeout() + n.cfg.LostEvery
+	if t := m.GetType(); t == raftpb.MsgHeartbeat || t == raftpb.MsgApp {
+		p.repair.signs.leader = until
+	} else if t == raftpb.MsgPreVote || t == raftpb.MsgVote {
+		p.repair.signs.candidate = until
+	}
+}
+
+// othersCanReplace reports whether the group would go on without an operator if this replica were fenced.
+func (p *partition) othersCanReplace() bool {
+	n := p.node
+	now := n.env.Clock.Monotonic()
+	if now < p.repair.signs.leader {
+		return true
+	}
+	wish := append(p.others(), n.cfg.Node)
+	var before []env.NodeID
+	if p.placed != nil {
+		wish = p.placed.Wish
+		before = p.placed.Before
+	}
+	// The survivor of two voters has no quorum, but goes on once the other reports its loss (partition_survivor.go).
+	if now < p.repair.signs.candidate && (len(wish) == 2 || len(before) == 2) {
+		return true
+	}
+	// A leader sends nothing to a replica that a move has removed. The nodes that had the partition last must do then.
+	if before == nil {
+		if slices.Contains(wish, n.cfg.Node) {
+			return false
+		}
+		before = wish
+	}
+	able := 0
+	for _, node := range before {
+		if node != n.cfg.Node && n.peers.FramesGoBothWays(node, now) {
+			able++
+		}
+	}
+	return 2*able > len(before)
+}
