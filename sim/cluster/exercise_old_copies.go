@@ -103,11 +103,11 @@ func (x *exercise) forkHistory() {
 	x.writeSome(p)
 	files := restored.machine.Device().Backup()
 	takenNs := x.Now()
-	terms := x.termsOn(restored)
+	promised := x.promisesOf(restored, ahead)
 	x.writeSome(p)
-	// A snapshot that forgets a vote can give a group two leaders in one term. Its replicas may then come to differ
-	// in their members alone, which no comparison finds. That is a known gap.
-	if terms == nil || !slices.Equal(terms, x.termsOn(restored)) {
+	// A snapshot that forgets a vote or a change of members can give a group two leaders in one term. Its replicas may
+	// then come to differ in their members alone, which no comparison finds. That is a known gap.
+	if promised == nil || !slices.Equal(promised, x.promisesOf(restored, ahead)) {
 		startNodes(away...)
 		x.offline = false
 		return
@@ -132,14 +132,19 @@ func (x *exercise) forkHistory() {
 	x.offline = false
 }
 
-// termsOn returns the terms of all replicas on a node, or nil if it does not run.
-func (x *exercise) termsOn(s *site) (terms []uint64) {
-	for g := view.MetadataGroup; s.Awake() && g < x.state.NextGroup(); g++ {
-		if r := s.process.node.Replica(g); r != nil {
-			terms = append(terms, r.Term())
+// promisesOf returns the term and the index of the members of each replica on the nodes, or nil if one does not run.
+func (x *exercise) promisesOf(sites ...*site) (promised []uint64) {
+	for _, s := range sites {
+		if !s.Awake() {
+			return nil
+		}
+		for g := view.MetadataGroup; g < x.state.NextGroup(); g++ {
+			if r := s.process.node.Replica(g); r != nil {
+				promised = append(promised, r.Term(), r.Membership().Index)
+			}
 		}
 	}
-	return terms
+	return promised
 }
 
 // writeSome writes a few records to a partition, and lets its replicas learn that they are committed.
