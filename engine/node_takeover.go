@@ -142,7 +142,9 @@ func (n *Node) remains(t *env.Task) (r Remains, err error) {
 	for _, p := range n.replicated {
 		rec := n.journal.Group(p.spec.Group)
 		if n.managed != nil {
-			p.follow(n.managed.state)
+			if p.follow(n.managed.state); p.placed == nil && p != n.managed.home {
+				p.spec.Groups = n.storesGroups(t, p.spec.Group) // the metadata may be older than the group
+			}
 		}
 		p.build(rec.Replica)
 		c, err := p.lastCopy(t, rec)
