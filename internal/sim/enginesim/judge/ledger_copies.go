@@ -50,11 +50,43 @@ type replicasOn struct {
 	since map[env.GroupID]sim.Time // when the replica got its id; older entries in the journal are not its own
 
 	rottedNs sim.Time // when a fault first struck the journal; 0 if none has
+
+	staged map[env.GroupID]stagedSnapshot
+}
+
+// stagedSnapshot is a snapshot that a replica has not installed yet. Its segments are no copy, because a crash deletes
+// them.
+type stagedSnapshot struct {
+	index  uint64
+	before []string // the files that the disk had without it
+}
+
+// followSnapshots is called for each event of a node.
+func (on *replicasOn) followSnapshots(h *view.Host, e *env.Event) {
+	switch e.Kind {
+	case env.EventSnapshotStaged:
+		on.staged[e.Group] = stagedSnapshot{e.Index, h.Disk().Files()}
+	case env.EventSnapshot, env.EventSnapshotFailed, env.EventRecovered:
+		delete(on.staged, e.Group)
+	case env.EventCommit:
+		if e.Index >= on.staged[e.Group].index {
+			delete(on.staged, e.Group)
+		}
+	default: // no other event ends an installation
+	}
+}
+
+// installs reports whether a file of a group belongs to a snapshot that is being installed.
+func (on *replicasOn) installs(g env.GroupID, name string) bool {
+	snapshot, staged := on.staged[g]
+	return staged && !slices.Contains(snapshot.before, name)
 }
 
 func (c *Ledger) on(h *view.Host) *replicasOn {
 	if c.disks[h] == nil {
-		c.disks[h] = &replicasOn{void: map[env.GroupID]bool{}, since: map[env.GroupID]sim.Time{}}
+		c.disks[h] = &replicasOn{
+			void: map[env.GroupID]bool{}, since: map[env.GroupID]sim.Time{}, staged: map[env.GroupID]stagedSnapshot{},
+		}
 	}
 	return c.disks[h]
 }
@@ -67,6 +99,7 @@ func (c *Ledger) Event(p *view.Process, e *env.Event) {
 	if e.Kind == env.EventRecovered || e.Kind == env.EventReplica {
 		c.owners[groupReplica{e.Group, e.Replica}] = p.Host
 	}
+	c.on(p.Host).followSnapshots(p.Host, e)
 	switch e.Kind {
 	case env.EventFenced:
 		c.on(p.Host).void[e.Group] = true
@@ -158,7 +191,7 @@ func (c *Ledger) held(h *view.Host) map[*Record]bool {
 	}
 	for _, name := range h.Disk().Files() {
 		area, group := schedule.AreaOf(name)
-		if area == "" || area == schedule.AreaIndex {
+		if area == "" || area == schedule.AreaIndex || on.installs(group, name) {
 			continue
 		}
 		c.search(h, name, func(r *Record, off, n int64) {
