@@ -80,10 +80,11 @@ func (r *Replica) askToLeave(now time.Duration) {
 	}
 }
 
-// Leaving answers a removed replica that asks whether it may stop.
+// Leaving answers a removed replica that asks whether it may stop. A replica with the id of another
+// node's member counts as removed. It has got that id from a restored node, which the group has given up.
 func (r *Replica) Leaving(from env.NodeID, o *wire.Control) {
-	_, member := r.members.Member(o.From)
-	if r.rn == nil || member || o.From == 0 || o.From >= r.members.Next {
+	m, member := r.members.Member(o.From)
+	if r.rn == nil || (member && m.Node == from) || o.From == 0 || o.From >= r.members.Next {
 		return
 	}
 	r.guard(func() { r.releaseIfUnneeded(from, o.From) })

@@ -48,8 +48,8 @@ func (r *Replica) Lost(l Lost) (Grant, bool) {
 	if grant, granted := r.grantFor(l); granted {
 		return grant, true
 	}
-	if ok && ((m.Disk == l.Disk && l.Incarnation < m.Incarnation) || l.Replica > m.ID) {
-		return Grant{}, false // the report is from an earlier process of the node
+	if ok && ((m.Disk == l.Disk && l.Incarnation < m.Incarnation) || l.Replica >= r.members.Next) {
+		return Grant{}, false // the report is from an earlier process of the node, or this leader is outdated
 	}
 	r.noteActivity()
 	// If the group has a member on the node, this member must be replaced, even if the report names

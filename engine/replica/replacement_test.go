@@ -481,3 +481,33 @@ func TestLaggingLearnerIsNotPromoted(t *testing.T) {
 	}
 	c.waitSettled()
 }
+
+// TestAReplicaWithTheIDOfAnotherNodeIsReplaced acts for a node that has got its id from a restored node, while the
+// group has given the same id to another one.
+func TestAReplicaWithTheIDOfAnotherNodeIsReplaced(t *testing.T) {
+	c := newCluster(t, 3)
+	c.produce(5)
+	l := c.leader()
+	others := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n == l })
+	stray := others[0]
+	owner := others[1]
+	old := stray.r.Self()
+	releases := func(n *node) bool {
+		l.do(func() { l.r.Leaving(n.id, &wire.Control{Kind: wire.ControlLeaving, From: owner.r.Self()}) })
+		c.run(time.Second)
+		return l.r.changes.mark.index != 0
+	}
+	if releases(owner) || !releases(stray) {
+		t.Error("the leader must prepare the release of the replica on the wrong node, and of no other")
+	}
+	l.do(func() {
+		l.r.Lost(Lost{
+			Group: clusterGroup, Node: stray.id, Replica: owner.r.Self(),
+			Disk: stray.journal.Disk(), Incarnation: stray.journal.Incarnation(), Nonce: 1,
+		})
+	})
+	c.until(func() bool {
+		m, _ := l.r.members.OnNode(stray.id)
+		return m.ID > old
+	}, "new id")
+}
