@@ -41,19 +41,21 @@ func (p *partition) othersCanReplace() bool {
 		before = p.placed.Before
 	}
 	// The survivor of two voters has no quorum, but goes on once the other reports its loss (partition_survivor.go).
-	if now < p.repair.signs.candidate && (len(wish) == 2 || len(before) == 2) {
+	// That does not hold during a move, when the voters are not known.
+	if now < p.repair.signs.candidate && before == nil && len(wish) == 2 {
 		return true
 	}
 	// A leader sends nothing to a replica that a move has removed. The nodes that had the partition last must do then.
+	// If this node is one of them, the others may answer without having a copy.
 	if before == nil {
-		if slices.Contains(wish, n.cfg.Node) {
-			return false
-		}
 		before = wish
+	}
+	if slices.Contains(before, n.cfg.Node) {
+		return false
 	}
 	able := 0
 	for _, node := range before {
-		if node != n.cfg.Node && n.peers.FramesGoBothWays(node, now) {
+		if n.peers.FramesGoBothWays(node, now) {
 			able++
 		}
 	}

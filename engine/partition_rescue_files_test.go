@@ -154,6 +154,8 @@ func TestAReplicaThatNobodyCanReplaceKeepsItsCheckpoint(t *testing.T) {
 		"a move to two":  {on: []env.NodeID{7}, movesTo: []env.NodeID{5, 6}, recovered: true},
 		"a new replica":  {on: []env.NodeID{7, 6}, recovered: true},
 		"two new copies": {on: []env.NodeID{7, 6, 5}, recovered: true},
+		"three to one":   {on: []env.NodeID{7, 6, 5}, movesTo: []env.NodeID{4}, recovered: true},
+		"three to two":   {on: []env.NodeID{7, 6, 5}, movesTo: []env.NodeID{7, 4}, recovered: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := withRecords(t, 7, c.on...)
