@@ -35,10 +35,11 @@ type exercise struct {
 	topics  int      // how many names of topics were used
 	backup  *backup  // the newest copy of a data directory, or nil
 	offline bool     // the operator has stopped the clients and some nodes, and no damage strikes
+	saved   bool     // the operator has read all records at the end, and may now give up damaged ones
 	ledNs   sim.Time // when the operator has last seen a controller, or a node that is down
 	groups  int      // how many names of consumer groups and transactional ids were used
 	open    *transaction
-	demands map[string][]int64 // by topic, each min.insync.replicas that the operator has sent; 0 stands for none
+	demands map[string]demands // by topic
 	ops     OpCounts
 	lost    int // acknowledged records that are lost without an excuse
 	excused int // those whose copies were destroyed
@@ -53,13 +54,16 @@ type site struct {
 	forced bool // the operator has asked to remove it by force
 	wiped  bool // its disk was replaced, so it may have no copy of anything
 	stops  int  // how often its node has stopped itself since it last served
+
+	hasMetadata bool // its present disk has durably had a replica of the metadata
+	struck      bool // a fault has damaged the journal or the metadata on that disk
 }
 
 func runExercise(s Schedule, o Options) *Result {
 	c := withHosts(world.New(s, o.observation()), o)
 	c.probes = probes.New(len(c.hosts), c.clients(), nil)
 	c.judge = judge.New(c.known, c.found, c.probes, o.OnEvent)
-	x := &exercise{Cluster: c, ledger: judge.NewLedger(c.judge), demands: map[string][]int64{}}
+	x := &exercise{Cluster: c, ledger: judge.NewLedger(c.judge), demands: map[string]demands{}}
 	for _, h := range c.hosts {
 		x.sites = append(x.sites, &site{host: h, used: !h.Absent(), member: !h.Absent()})
 	}
@@ -98,6 +102,7 @@ func (x *exercise) enter() {
 	w.Watch.Damaged = func(m *world.Machine, file, what string, mark *Mark) {
 		s := x.sites[m.ID-1]
 		mark.Group = uint64(s.damaged(file, what))
+		s.struck = s.struck || (file != "" && env.GroupID(mark.Group) <= view.MetadataGroup)
 		x.followAll()
 		x.ledger.Struck(s.Host, file)
 	}
@@ -127,7 +132,7 @@ func (x *exercise) othersServe(s *site) bool {
 }
 
 // anyDamage allows all damage that nodes can detect. It only spares the journal and the metadata of the last node that
-// has them, because nothing would be left to judge, and single files of unreplicated partitions, which nothing repairs.
+// has them, because nothing would be left to judge.
 type anyDamage struct {
 	*atlas
 	x *exercise
@@ -137,9 +142,6 @@ func (a anyDamage) Allows(m *world.Machine, file string) bool {
 	s := a.x.sites[m.ID-1]
 	_, group := schedule.AreaOf(file)
 	if a.x.state == nil || a.x.offline {
-		return false
-	}
-	if p := a.x.state.Partition(group); p != nil && p.Unreplicated {
 		return false
 	}
 	return s.member && !s.Blank && (group > view.MetadataGroup || a.x.othersServe(s))
@@ -247,6 +249,8 @@ func (t exerciseTracer) Trace(e env.Event) {
 	switch {
 	case e.Kind == env.EventApply && e.Group == view.MetadataGroup:
 		x.follow(s)
+	case e.Kind == env.EventCheckpoint, e.Kind == env.EventSnapshot, e.Kind == env.EventAckSent:
+		s.hasMetadata = s.hasMetadata || (e.Group == view.MetadataGroup && e.Index > 0)
 	case e.Kind == env.EventBooted:
 		t.p.Announced = e.Incarnation()
 	case e.Kind == env.EventFenced:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
@@ -20,6 +21,9 @@ func (x *exercise) tend() {
 	x.tendDifferences()
 	x.tendDroppedOut()
 	x.tendUnreplicated()
+	if x.saved {
+		x.tendDamaged()
+	}
 	plan := x.plan()
 	if !x.static() {
 		x.tendMetadata(&plan)
@@ -43,6 +47,50 @@ func (x *exercise) tendUnreplicated() {
 			x.administer(metadata.DeleteTopic{Name: b.Topic})
 		}
 	}
+}
+
+// tendDamaged deletes the damaged records that keep partitions from getting their replicas.
+func (x *exercise) tendDamaged() {
+	for _, p := range x.logs() {
+		leader := x.leader(p.Group)
+		b := x.book(p)
+		if leader == nil || b == nil || x.incomplete(p) == "" {
+			continue
+		}
+		status := leader.Status(p.Group)
+		r := engine.DeleteRecordsRequest{Topic: b.Topic, Partition: b.Partition, LeaderEpoch: -1}
+		if r.Offset = advisedStart(&status); r.Offset == 0 {
+			continue
+		}
+		if len(status.ISR) < status.MinISR {
+			x.lowerMinISR(b.Topic)
+		}
+		x.ledger.DeletesRecords(b, r.Offset)
+		a, _ := ask(x, leader, func(n *engine.Node, done func(engine.DeleteRecordsResponse)) {
+			n.DeleteRecords(r, done)
+		})
+		x.tell("has given up the records of %v before offset %d: %v", b, r.Offset, a.Err)
+		if a.Err == engine.Code(metadata.PolicyViolation) {
+			x.administer(metadata.AlterTopic{Name: b.Topic, Set: []metadata.Setting{
+				{Key: metadata.RetentionMs, Value: metadata.Forever},
+				{Key: metadata.CleanupPolicy, Value: metadata.PolicyCompact + metadata.PolicyDelete},
+			}})
+		}
+	}
+}
+
+// advisedStart returns the offset of the "adapter delete-records" that the status of a leader advises, or 0.
+func advisedStart(s *engine.PartitionStatus) (offset int64) {
+	_, advice, _ := strings.Cut(s.MoveWaits, "give up all records ")
+	if _, err := fmt.Sscanf(advice, "before offset %d", &offset); err == nil {
+		return offset
+	}
+	for _, d := range s.Damaged {
+		if d.Everywhere {
+			offset = max(offset, d.End)
+		}
+	}
+	return offset
 }
 
 // plan returns what "adapter status" advises now.

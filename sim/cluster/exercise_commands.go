@@ -101,7 +101,6 @@ func (x *exercise) administer(c metadata.Command) bool { return x.insist(c) == e
 // insist sends a command, and repeats it a few times unless it is executed or refused.
 func (x *exercise) insist(c metadata.Command) outcome {
 	unsure := false
-	x.noteDemand(c)
 	r := engine.AdminResponse{Err: engine.NotController}
 	for try := 0; try < 3 && r.Err.Transient(); try++ {
 		to := x.leader(view.MetadataGroup)
@@ -123,7 +122,9 @@ func (x *exercise) insist(c metadata.Command) outcome {
 		}
 	}
 	x.tell("has sent %T%+v: %v %s", c, c, r.Err, r.Text)
-	return outcomeOf(r.Err, unsure && r.Err != engine.None)
+	result := outcomeOf(r.Err, unsure && r.Err != engine.None)
+	x.noteDemand(c, result, unsure)
+	return result
 }
 
 // liveTopics returns the topics that are not being deleted.

@@ -99,7 +99,7 @@ func (x *exercise) probe(p *metadata.Partition, t *transaction) engine.Code {
 }
 
 // finish heals all machines. With the operator's help the cluster must recover, also after all nodes have restarted.
-// Then each record must be there.
+// Then each record must be there. At last, the partitions that still lack replicas must get them.
 func (x *exercise) finish() {
 	x.world.Heal(x.world.Present())
 	x.draw = sim.NewRand(x.Schedule.Seed, "finish", 0)
@@ -111,6 +111,19 @@ func (x *exercise) finish() {
 		return
 	}
 	x.world.Mark(Mark{Kind: MarkConverged})
+	x.judgeRecords()
+	x.saved = true
+	lacking := func(p *metadata.Partition) bool { return x.incomplete(p) != "" }
+	if !x.over() && slices.ContainsFunc(x.partitions(), lacking) && x.mend("after its records were saved") {
+		x.judgeRecords()
+	}
+	if !x.over() {
+		x.checkMinISR()
+	}
+}
+
+// judgeRecords reads all partitions, and has the ledger judge what they have.
+func (x *exercise) judgeRecords() {
 	read := map[*judge.Book]judge.Reading{}
 	x.await(patience, func() bool {
 		whole := true
@@ -129,7 +142,6 @@ func (x *exercise) finish() {
 	})
 	if x.proof == "" {
 		x.lost, x.excused = x.ledger.Close(read)
-		x.checkMinISR()
 	}
 }
 
@@ -178,10 +190,20 @@ func (x *exercise) unhealthy() string {
 	return ""
 }
 
-// shortOfCopies reports whether a partition may lack replicas for good: there is no node to replace one that was
-// removed, or its log cannot be copied because faults have destroyed some record.
+// shortOfCopies reports whether a partition may lack replicas. Its log cannot be copied if faults have destroyed some
+// record, and such moves may keep others from starting. That lasts until the operator has saved the records and deletes
+// the damaged ones. For good, a partition may only lack a removed node that no other can replace, or what a static
+// cluster cannot copy, if its minISR refuses the deletion.
 func (x *exercise) shortOfCopies(p *metadata.Partition) bool {
-	return x.book(p).Destroyed || slices.ContainsFunc(p.Wish, func(id env.NodeID) bool { return !x.sites[id-1].member })
+	removed := slices.ContainsFunc(p.Wish, func(id env.NodeID) bool { return !x.sites[id-1].member })
+	if !x.saved {
+		return removed || x.book(p).Destroyed
+	}
+	if leader := x.leader(p.Group); x.static() && leader != nil {
+		s := leader.Status(p.Group)
+		return x.book(p).Destroyed && len(s.ISR) < s.MinISR
+	}
+	return removed && len(x.activeNodes(len(p.Wish))) < len(p.Wish)
 }
 
 // incomplete says what a partition lacks, or returns "".

@@ -9,8 +9,19 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 )
 
-// noteDemand remembers the min.insync.replicas that a command may set.
-func (x *exercise) noteDemand(c metadata.Command) {
+// demands has the values of min.insync.replicas that the operator has sent for a topic, unless they were refused. The
+// value 0 stands for none.
+type demands struct {
+	sent   []int64
+	from   int     // an executed command has replaced the values before this index
+	unsure []int64 // the values of attempts without an answer, which may take effect at any time
+}
+
+// possible returns the values that the topic may have now.
+func (d demands) possible() []int64 { return slices.Concat(d.sent[d.from:], d.unsure) }
+
+// noteDemand remembers the min.insync.replicas that a command may have set.
+func (x *exercise) noteDemand(c metadata.Command, result outcome, unsure bool) {
 	var topic string
 	var set []metadata.Setting
 	none := false
@@ -24,13 +35,39 @@ func (x *exercise) noteDemand(c metadata.Command) {
 		set = c.Set
 		none = slices.Contains(c.Unset, metadata.MinISR)
 	}
+	var values []int64
 	if none {
-		x.demands[topic] = append(x.demands[topic], 0)
+		values = append(values, 0)
 	}
 	for _, s := range set {
 		if s.Key == metadata.MinISR {
-			x.demands[topic] = append(x.demands[topic], s.Value)
+			values = append(values, s.Value)
 		}
+	}
+	if len(values) == 0 || result == refused {
+		return
+	}
+	d := x.demands[topic]
+	if result == executed {
+		d.from = len(d.sent)
+	}
+	if unsure {
+		d.unsure = append(d.unsure, values...)
+	}
+	d.sent = append(d.sent, values...)
+	x.demands[topic] = d
+}
+
+// revertDemands is called when a recovery continues with a state that may be old. The node may also have later commands
+// that it does not know to be committed.
+func (x *exercise) revertDemands(s *metadata.State) {
+	for topic, d := range x.demands { //lockstep:unordered each is changed on its own
+		if t := s.Topic(topic); t == nil {
+			d.from = 0
+		} else if least, _ := t.Configs.Get(metadata.MinISR); slices.Contains(d.sent, least) {
+			d.from = min(d.from, slices.Index(d.sent, least))
+		}
+		x.demands[topic] = d
 	}
 }
 
@@ -44,7 +81,7 @@ func (x *exercise) checkMinISR() {
 		t := x.state.TopicByID(p.Topic)
 		least, _ := t.Configs.Get(metadata.MinISR)
 		problem := ""
-		if given := x.demands[t.Name]; !slices.Contains(given, least) {
+		if given := x.demands[t.Name].possible(); !slices.Contains(given, least) {
 			problem = fmt.Sprintf("topic %s has min.insync.replicas %d, but was given %v", t.Name, least, given)
 		}
 		x.found.Rule(judge.OracleMinISRKept, problem)
@@ -59,8 +96,16 @@ func (x *exercise) checkMinISR() {
 	leader := x.leader(strict.Group)
 	followers := slices.DeleteFunc(x.sitesOf(strict), func(s *site) bool { return s == leader })
 	x.stopNodes(Crash, followers[:len(strict.Wish)-stay]...)
+	// A write times out whatever the setting, as long as the stopped replicas count as in sync.
+	accepted := false
+	x.await(patience, func() bool {
+		now := x.leader(strict.Group)
+		shrunk := now != nil && len(now.Status(strict.Group).ISR) <= stay
+		accepted = x.probe(strict, nil) == engine.None
+		return accepted || shrunk
+	})
 	problem := ""
-	if x.probe(strict, nil) == engine.None {
+	if p := x.state.Partition(strict.Group); accepted && p != nil && p.WishVersion == strict.WishVersion {
 		problem = fmt.Sprintf("%v acknowledges a record while only %d of its replicas run", x.book(strict), stay)
 	}
 	x.found.Rule(judge.OracleMinISRKept, problem)

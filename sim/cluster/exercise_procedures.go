@@ -63,6 +63,8 @@ func (x *exercise) tool(
 func (x *exercise) emptied(s *site) {
 	s.Blank = true
 	s.wiped = true
+	s.hasMetadata = false
+	s.struck = false
 	s.written = nil
 	s.tail = tail{}
 	x.ledger.Renewed(s.Host)
@@ -279,8 +281,9 @@ func (x *exercise) usable(sites []*site) (usable []*site) {
 			continue
 		}
 		x.tell("cannot recover node %d: %v", s.ID, err)
-		// A new node may not have got the metadata yet.
-		mayLack := s.Damage.Affects(view.MetadataGroup) || x.joined(s) || (x.static() && (s.wiped || s.Damage.Any()))
+		// A new node or a new disk may not have got the metadata yet. The nodes of a static cluster never do.
+		fresh := (x.joined(s) || s.wiped) && !s.hasMetadata
+		mayLack := fresh || s.struck || (x.static() && s.Damage.Any())
 		if !mayLack || !errors.Is(err, engine.ErrNoCopy) {
 			x.judge.Events.Refuses(s.Host, fmt.Sprintf("node %d cannot be recovered", s.ID), err)
 		}
@@ -325,6 +328,9 @@ func (x *exercise) continueAlone(s *site, leftNs sim.Time) {
 			if !whole { // otherwise a repetition must lose nothing more
 				whole = len(r.Broken()) == 0
 				x.ledger.TakesOver(s.Host, &r, leftNs)
+			}
+			if r.Cluster != nil {
+				x.revertDemands(r.Cluster)
 			}
 			return nil
 		})

@@ -33,7 +33,7 @@ func (x *exercise) layOut() {
 	}
 	state, err := metadata.New(metadata.Genesis{Cluster: 1})
 	for i := 0; i < len(commands) && err == nil; i++ {
-		x.noteDemand(commands[i])
+		x.noteDemand(commands[i], executed, false)
 		state, _, err = state.Do(state.Version()+1, commands[i])
 	}
 	if err != nil {

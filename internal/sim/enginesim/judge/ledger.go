@@ -38,7 +38,7 @@ var (
 	})
 	OracleMinISRKept = runs.Declare(operated, checker.Oracle{
 		Name:    "min-isr-kept",
-		About:   "in the end, min.insync.replicas has a value that the operator has set, and is in force",
+		About:   "in the end, min.insync.replicas has the value that the operator has set last, and is in force",
 		Meaning: "After a recovery, records are acknowledged with fewer copies than their topic demands.",
 	})
 )
@@ -103,6 +103,8 @@ type Book struct {
 	group     env.GroupID    // 0 if the cluster does not have the partition now
 	places    [][]env.NodeID // each set of nodes that has been its target since it last stood still
 	voted     []env.NodeID   // the nodes that have been voters since then
+	returned  bool           // its target has been the first of the places again since then
+	atRisk    []risk         // what is lost if a move relies on a damaged copy that has no vote yet
 	changedNs sim.Time       // when its target or its members last changed
 	doomed    bool           // an operator has asked to delete its topic
 	records   []*Record
@@ -204,12 +206,13 @@ func (b *Book) forfeit(why *excuse.Excuse, condition func(*Record) bool) {
 // DeletesTopic is called before an operator asks to delete a topic. The command may take effect much later.
 func (c *Ledger) DeletesTopic(topic string) {
 	c.Book(topic, 0)
+	settled := c.settledOn(c.Hosts...)
 	for _, b := range c.books {
 		if b.Topic == topic {
 			b.doomed = true
 			b.forfeit(lossAnnounced, func(*Record) bool { return true })
 			c.forfeitOffsetsOf(b)
-			c.unsettle(b)
+			c.unsettle(b, settled)
 		}
 	}
 }
@@ -223,12 +226,13 @@ func (c *Ledger) DeletesRecords(b *Book, before int64) {
 // the node may have left the cluster earlier, at the time `leftNs`.
 func (c *Ledger) TakesOver(h *view.Host, remains *engine.Remains, leftNs sim.Time) {
 	held := c.held(h)
+	settled := c.settledOn(h)
 	for _, b := range c.books {
 		i := slices.IndexFunc(remains.Copies, func(o engine.LastCopy) bool {
 			return o.Usable && o.Topic == b.Topic && o.Partition == b.Partition
 		})
 		unreplicated := slices.Contains(remains.Unreplicated, b.String())
-		c.continues(b, held)
+		c.continues(b, held, settled)
 		b.forfeit(lossAnnounced, func(r *Record) bool {
 			switch {
 			case r.offset < 0 || r.sentNs >= leftNs:
@@ -284,7 +288,12 @@ func (c *Ledger) Recovers(b *Book, h *view.Host, end int64) (refused func()) {
 // Chooses is called before an operator lets a partition continue with the replica on a node, and gives up the others.
 // If the command is refused, the operator must say so, because the other copies then count again.
 func (c *Ledger) Chooses(b *Book, h *view.Host) (refused func()) {
-	c.continues(b, c.held(h))
+	settled := c.settledOn(c.Hosts...)
+	own := c.settledOn(h)
+	for _, r := range b.records {
+		settled[r] = own[r]
+	}
+	c.continues(b, c.held(h), settled)
 	var givenUp []*replicasOn
 	for _, o := range c.Hosts {
 		if on := c.on(o); o != h && !on.void[b.group] {
@@ -300,9 +309,9 @@ func (c *Ledger) Chooses(b *Book, h *view.Host) (refused func()) {
 }
 
 // continues is called when a partition goes on with a single copy, which has the given records.
-func (c *Ledger) continues(b *Book, held map[*Record]bool) {
+func (c *Ledger) continues(b *Book, held, settled map[*Record]bool) {
 	b.forfeit(lossAnnounced, func(r *Record) bool { return r.contested && !held[r] })
-	c.unsettle(b)
+	c.unsettle(b, settled)
 }
 
 // Forks is called before an operator restores a snapshot among nodes that have been away since it was taken, at the
@@ -314,7 +323,7 @@ func (c *Ledger) Forks(takenNs sim.Time, ahead *view.Host) {
 	for _, b := range c.books {
 		b.forfeit(lossAnnounced, func(r *Record) bool { return r.sentNs >= takenNs })
 		b.epoch = 0
-		c.unsettle(b)
+		c.unsettle(b, nil)
 	}
 }
 

@@ -92,7 +92,13 @@ func (c *Ledger) on(h *view.Host) *replicasOn {
 }
 
 // Renewed is called when a host has got another disk, or a takeover has given new ids to all its replicas.
-func (c *Ledger) Renewed(h *view.Host) { delete(c.disks, h) }
+func (c *Ledger) Renewed(h *view.Host) {
+	delete(c.disks, h)
+	if v := &c.voters; v.halves[0] != nil && slices.Contains(v.frail, h) {
+		c.hurtVoter(h, false) // the damage cannot cost it any later replica
+		v.frail = slices.DeleteFunc(v.frail, func(o *view.Host) bool { return o == h })
+	}
+}
 
 // Event is called for each event of a node that serves the cluster.
 func (c *Ledger) Event(p *view.Process, e *env.Event) {
@@ -146,6 +152,24 @@ func (c *Ledger) noteVoters(b *Book, e *env.Event) {
 			b.voted = append(b.voted, h.ID)
 		}
 	}
+	b.forfeitRisks()
+}
+
+// risk has the records that a fault has struck on a node, and that no other node of some target has.
+type risk struct {
+	node    env.NodeID
+	records map[*Record]bool
+}
+
+// forfeitRisks lets the records be lost that faults have struck on nodes which have had a vote.
+func (b *Book) forfeitRisks() {
+	b.atRisk = slices.DeleteFunc(b.atRisk, func(o risk) bool {
+		voted := slices.Contains(b.voted, o.node)
+		if voted {
+			b.forfeit(copiesDestroyed, func(r *Record) bool { return o.records[r] })
+		}
+		return voted
+	})
 }
 
 // Follow is called for each new state of the metadata.
@@ -157,6 +181,9 @@ func (c *Ledger) Follow(s *metadata.State) {
 			if !p.Moving() {
 				b.places = nil
 				b.voted = slices.Clone(p.Wish)
+				b.forfeitRisks()
+				b.atRisk = nil
+				b.returned = false
 			}
 			for _, nodes := range [][]env.NodeID{p.Before, p.Wish} {
 				same := func(o []env.NodeID) bool { return slices.Equal(o, nodes) }
@@ -166,6 +193,7 @@ func (c *Ledger) Follow(s *metadata.State) {
 			}
 			if p.Moving() {
 				b.changedNs = c.Now()
+				b.returned = b.returned || slices.Equal(p.Wish, b.places[0])
 				b.Survives = false // a change of members may have begun, which nobody can apply
 			}
 		}
@@ -173,19 +201,13 @@ func (c *Ledger) Follow(s *metadata.State) {
 }
 
 // held returns the records of which a host has a whole and durable copy. A replica whose journal or checkpoint is
-// damaged has none. A checkpoint has two files, of which one is enough.
+// damaged has none.
 func (c *Ledger) held(h *view.Host) map[*Record]bool {
 	held := map[*Record]bool{}
 	spoiled := map[*Record]bool{}
 	on := c.on(h)
 	damaged := h.Disk().Damaged()
-	lost := func(g env.GroupID) bool {
-		return on.void[g] || slices.ContainsFunc(damaged, func(d diskmodel.Damage) bool {
-			area, of := schedule.AreaOf(d.Name)
-			return area == schedule.AreaJournal || (area == schedule.AreaCheckpoint && of == g &&
-				slices.ContainsFunc(damaged, func(twin diskmodel.Damage) bool { return twin.Name == d.Name+".b" }))
-		})
-	}
+	lost := func(g env.GroupID) bool { return on.void[g] || ruins(damaged, g) }
 	if h.GivenUp || h.ForcedOut {
 		return held
 	}
@@ -207,6 +229,16 @@ func (c *Ledger) held(h *view.Host) map[*Record]bool {
 		delete(held, r) // the journal may have the record, but a replica reads it from the segment
 	}
 	return held
+}
+
+// ruins reports whether damage has struck the journal or a checkpoint of a group. A checkpoint has two files, of which
+// one is enough.
+func ruins(damaged []diskmodel.Damage, g env.GroupID) bool {
+	return slices.ContainsFunc(damaged, func(d diskmodel.Damage) bool {
+		area, of := schedule.AreaOf(d.Name)
+		return area == schedule.AreaJournal || (area == schedule.AreaCheckpoint && of == g &&
+			slices.ContainsFunc(damaged, func(twin diskmodel.Damage) bool { return twin.Name == d.Name+".b" }))
+	})
 }
 
 // search calls found() with each record in a file, and the place of its batch, or of the mark of a committed offset.
@@ -286,7 +318,7 @@ func endOfSegment(h *view.Host, name string) int64 {
 // be lost from now on if the fault has struck it, and a set of nodes that has or is to have the partition is left
 // without a copy. The copies on the other nodes do not count, because a move may already have decided to drop them.
 // It cannot have decided that for the sake of a node that has not had a vote yet, so the loss of that disk excuses
-// nothing.
+// nothing. Damage there may come just after the copy was verified, so it counts once the node gets a vote.
 func (c *Ledger) Struck(h *view.Host, file string) {
 	area, group := schedule.AreaOf(file)
 	if area == schedule.AreaIndex {
@@ -295,7 +327,8 @@ func (c *Ledger) Struck(h *view.Host, file string) {
 	if on := c.on(h); area == schedule.AreaJournal && on.rottedNs == 0 {
 		on.rottedNs = c.Now()
 	}
-	if group <= view.MetadataGroup {
+	repairable := area == schedule.AreaCheckpoint && !ruins(h.Disk().Damaged(), group)
+	if group <= view.MetadataGroup && !repairable {
 		c.hurtVoter(h, area == schedule.AreaJournal)
 	}
 	spoiled := map[*Record]bool{}
@@ -307,19 +340,43 @@ func (c *Ledger) Struck(h *view.Host, file string) {
 		held[o.ID] = c.held(o)
 	}
 	for _, b := range c.books {
-		for _, nodes := range b.places {
+		for i, nodes := range b.places {
 			if !slices.Contains(nodes, h.ID) || (group != 0 && group != b.group) ||
-				(file == "" && !slices.Contains(b.voted, h.ID)) {
+				(!slices.Contains(b.voted, h.ID) && (file == "" || !c.hadReplica(h, b.group))) {
 				continue
 			}
-			b.forfeit(copiesDestroyed, func(r *Record) bool {
-				left := slices.ContainsFunc(nodes, func(id env.NodeID) bool { return held[id][r] })
-				return !left && (area != schedule.AreaSegment || spoiled[r])
-			})
+			struck := risk{h.ID, map[*Record]bool{}}
+			keepers := b.keepers(i)
+			for _, r := range b.records {
+				left := slices.ContainsFunc(keepers, func(id env.NodeID) bool { return held[id][r] })
+				struck.records[r] = !left && (area != schedule.AreaSegment || spoiled[r])
+			}
+			b.atRisk = append(b.atRisk, struck)
+			b.forfeitRisks()
 			b.Destroyed = b.Destroyed || c.beyondRepair(b, nodes, held)
 			b.Survives = file == "" && c.survives(b, h, held)
 		}
 	}
+}
+
+// keepers returns the nodes whose copies count for one of the places. Once all targets of a move have had a vote, their
+// copies count for the old place, too, unless the move was redirected or cancelled and may drop them.
+func (b *Book) keepers(place int) []env.NodeID {
+	waits := func(id env.NodeID) bool { return !slices.Contains(b.voted, id) }
+	if place == 0 && len(b.places) == 2 && !b.returned && !slices.ContainsFunc(b.places[1], waits) {
+		return slices.Concat(b.places...)
+	}
+	return b.places[place]
+}
+
+// hadReplica reports whether a host has ever had a replica of a group.
+func (c *Ledger) hadReplica(h *view.Host, g env.GroupID) bool {
+	for r, owner := range c.owners { //lockstep:unordered any one is enough
+		if owner == h && r.group == g {
+			return true
+		}
+	}
+	return false
 }
 
 // beyondRepair reports whether one of the nodes has a damaged segment of a partition that the others cannot replace:
@@ -410,7 +467,7 @@ func (c *Ledger) TookOver(h *view.Host) {
 	c.Renewed(h)
 	clear(c.owners)
 	c.voters = votersOfMetadata{}
-	if h.Damage.Affects(view.MetadataGroup) {
+	if ruins(h.Disk().Damaged(), view.MetadataGroup) {
 		c.hurtVoter(h, true)
 	}
 }

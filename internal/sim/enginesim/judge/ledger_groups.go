@@ -5,8 +5,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // This file has what the Ledger knows about consumer groups and transactions.
@@ -79,7 +83,7 @@ func (t *Transaction) Add(r *Record) {
 	r.book.Transactional = true
 	t.records = append(t.records, r)
 	if t.unsettled {
-		t.unsettle()
+		t.unsettle(nil)
 	}
 }
 
@@ -89,28 +93,71 @@ func (t *Transaction) Commits() { t.mayCommit = true }
 // Committed is called when the coordinator has acknowledged that.
 func (t *Transaction) Committed() { t.committed = true }
 
-// unsettle lets the transaction hang until an operator aborts it, even if it was committed.
-func (t *Transaction) unsettle() {
+// unsettle lets the transaction hang until an operator aborts it, even if it was committed. That cannot cost the
+// records that are settled.
+func (t *Transaction) unsettle(settled map[*Record]bool) {
 	t.unsettled = true
 	for _, own := range t.records {
-		own.book.forfeit(lossAnnounced, func(r *Record) bool { return r == own })
+		own.book.forfeit(lossAnnounced, func(r *Record) bool { return r == own && !settled[r] })
 	}
 }
 
 // unsettle is called when a command has announced that a partition may lose its newest entries.
-func (c *Ledger) unsettle(b *Book) {
+func (c *Ledger) unsettle(b *Book, settled map[*Record]bool) {
 	for _, t := range c.transactions {
 		if b.storesGroups() || slices.ContainsFunc(t.records, func(r *Record) bool { return r.book == b }) {
-			t.unsettle()
+			t.unsettle(settled)
 		}
 	}
+}
+
+// settledOn returns the records of committed transactions that one of the hosts has together with their marker.
+func (c *Ledger) settledOn(hosts ...*view.Host) map[*Record]bool {
+	settled := map[*Record]bool{}
+	if len(c.transactions) == 0 {
+		return settled
+	}
+	for _, h := range hosts {
+		held := c.held(h)
+		for _, name := range h.Disk().Files() {
+			area, group := schedule.AreaOf(name)
+			if area != schedule.AreaSegment || c.on(h).installs(group, name) {
+				continue
+			}
+			ended := markersIn(h, name)
+			for _, t := range c.transactions {
+				for _, r := range t.records {
+					settled[r] = settled[r] || (t.committed && ended[t.producer] && r.book.group == group && held[r])
+				}
+			}
+		}
+	}
+	return settled
+}
+
+// markersIn returns the producers that have a durable marker in a segment, before any damage.
+func markersIn(h *view.Host, name string) map[int64]bool {
+	ended := map[int64]bool{}
+	raw, _ := h.Disk().ReadRaw(name)
+	var end int64
+	for batch, err := range record.Batches(raw) {
+		end += int64(len(batch))
+		damaged := func(d diskmodel.Damage) bool { return d.Name == name && d.Off < end }
+		if err != nil || slices.ContainsFunc(h.Disk().Damaged(), damaged) || !h.Disk().Durable(name, 0, end) {
+			break
+		}
+		if header, err := record.ParseHeader(batch); err == nil && header.Control() {
+			ended[header.ProducerID] = true
+		}
+	}
+	return ended
 }
 
 // Aborts is called before an operator aborts the transaction of a producer without its coordinator.
 func (c *Ledger) Aborts(producer int64) {
 	for _, t := range c.transactions {
 		if t.producer == producer {
-			t.unsettle()
+			t.unsettle(c.settledOn(c.Hosts...))
 		}
 	}
 }
