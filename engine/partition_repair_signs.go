@@ -35,10 +35,11 @@ func (p *partition) othersCanReplace() bool {
 		return true
 	}
 	wish := append(p.others(), n.cfg.Node)
-	var before []env.NodeID
+	var before, tried []env.NodeID
 	if p.placed != nil {
 		wish = p.placed.Wish
 		before = p.placed.Before
+		tried = p.placed.Tried
 	}
 	// The survivor of two voters has no quorum, but goes on once the other reports its loss (partition_survivor.go).
 	// That does not hold during a move, when the voters are not known.
@@ -46,11 +47,11 @@ func (p *partition) othersCanReplace() bool {
 		return true
 	}
 	// A leader sends nothing to a replica that a move has removed. The nodes that had the partition last must do then.
-	// If this node is one of them, the others may answer without having a copy.
+	// But they may answer without having a copy, if this node is one of them or has had the partition since.
 	if before == nil {
 		before = wish
 	}
-	if slices.Contains(before, n.cfg.Node) {
+	if slices.Contains(before, n.cfg.Node) || slices.Contains(tried, n.cfg.Node) {
 		return false
 	}
 	able := 0

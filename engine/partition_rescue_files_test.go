@@ -194,6 +194,35 @@ func TestAReplicaThatNobodyCanReplaceKeepsItsCheckpoint(t *testing.T) {
 	}
 }
 
+// TestACopyThatAMoveHasLeftBehindKeepsItsCheckpoint recovers a partition on a node that was down while it moved away.
+// Damage holds up the move to the target node, and then the copy loses a segment.
+func TestACopyThatAMoveHasLeftBehindKeepsItsCheckpoint(t *testing.T) {
+	w := withRecords(t, 7, 4, 5, 6)
+	w.writeSegments(groupOfA)
+	last := w.nodes[5]
+	segment := last.filesOfA(".log")[1]
+	last.crash()
+	w.move(groupOfA, 4)
+	w.sleep(5 * time.Second)
+	w.settled("a", 4)
+	w.nodes[3].getsNewDisk()
+	last.rot()
+	last.start()
+	if err := w.recoverPartition(w.onlyRecovery()); !errors.Is(err, engine.ErrPlanOutdated) {
+		t.Fatalf("the recovery has not found the damage: %v", err)
+	}
+	w.onlyRecovery()
+	w.recoverAll()
+	w.sleep(10 * time.Second)
+	last.crash()
+	last.disk.LoseEntry(segment)
+	last.start()
+	w.sleep(time.Minute)
+	if r := w.onlyRecovery(); r.Copy.Node != last.id || r.Copy.End != recordsInA {
+		t.Errorf("the plan is %+v", r)
+	}
+}
+
 // TestAReplicaGivesWayIfTheOthersHaveDeletedWhatItLacks needs no operator, although one of two replicas is no quorum.
 func TestAReplicaGivesWayIfTheOthersHaveDeletedWhatItLacks(t *testing.T) {
 	for _, on := range [][]env.NodeID{{2, 3}, {1, 2, 3}} {
