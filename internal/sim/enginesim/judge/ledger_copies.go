@@ -265,7 +265,9 @@ func (c *Ledger) search(h *view.Host, name string, found func(r *Record, off, n 
 // spoiledIn adds the records whose batches in a segment are damaged, or the markers of whose transactions may be.
 func (c *Ledger) spoiledIn(h *view.Host, name string, spoiled map[*Record]bool) {
 	_, group := schedule.AreaOf(name)
-	damaged := slices.DeleteFunc(h.Disk().Damaged(), func(d diskmodel.Damage) bool { return d.Name != name })
+	damaged := slices.DeleteFunc(slices.Clone(h.Disk().Damaged()), func(d diskmodel.Damage) bool {
+		return d.Name != name
+	})
 	for _, d := range damaged {
 		first, end := c.offsetsAt(h, d, damaged)
 		unknown := end - first // how many of these offsets may have a marker
