@@ -174,14 +174,17 @@ func (x *exercise) survives(p *metadata.Partition) bool {
 	return x.book(p).Survives && slices.ContainsFunc(x.members(), witness)
 }
 
-// activeNodes returns up to n nodes that accept replicas.
-func (x *exercise) activeNodes(n int) (ids []env.NodeID) {
+// activeNodes returns up to n nodes that accept replicas, in a random order.
+func (x *exercise) activeNodes(n int) []env.NodeID { return some(x.draw, x.activeMembers(), n) }
+
+// activeMembers returns all nodes that accept replicas and are not lost.
+func (x *exercise) activeMembers() (ids []env.NodeID) {
 	for _, s := range x.members() {
 		if one, _ := x.state.Node(s.ID); one.State == metadata.Active {
 			ids = append(ids, s.ID)
 		}
 	}
-	return some(x.draw, ids, n)
+	return ids
 }
 
 func (x *exercise) lowerMinISR(topic string) {

@@ -121,7 +121,7 @@ func (x *exercise) tendNodes() {
 		case known && !s.member && x.static():
 			x.rejoin(s)
 		case known && !gone && !s.member:
-			x.probes.ReachIf(x.removeLost(s) == executed, probes.LostNodeRemoved)
+			x.giveUp(s)
 		case gone && s.member && s.forced && len(x.members()) > 1:
 			x.loseMachine(s)
 		case gone && s.member && len(x.members()) > 1:
@@ -137,6 +137,16 @@ func (x *exercise) tendNodes() {
 			x.tell("formats the disk of node %d", s.ID)
 			x.format(s, map[bool]engine.FormatMode{true: engine.FormatJoin, false: engine.FormatReplace}[s.newcomer])
 		}
+	}
+}
+
+// giveUp removes a lost node. A cluster keeps its last active node, so if all others are draining, the operator takes
+// one drain back, and tries again later.
+func (x *exercise) giveUp(s *site) {
+	result := x.removeLost(s)
+	x.probes.ReachIf(result == executed, probes.LostNodeRemoved)
+	if c := x.leader(view.MetadataGroup); c != nil && result == refused && len(x.activeMembers()) == 0 {
+		x.administer(metadata.UndrainNode{Node: c.ID})
 	}
 }
 
