@@ -294,6 +294,7 @@ func (c *Ledger) Chooses(b *Book, h *view.Host) (refused func()) {
 		settled[r] = own[r]
 	}
 	c.continues(b, c.held(h), settled)
+	b.Destroyed = b.Destroyed || len(damagedSegments(h, b.group)) > 0 // the copies that could repair them are given up
 	var givenUp []*replicasOn
 	for _, o := range c.Hosts {
 		if on := c.on(o); o != h && !on.void[b.group] {
