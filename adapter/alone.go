@@ -17,8 +17,8 @@ import (
 
 // A node that lists only itself has nobody to ask whether an empty directory means a new cluster.
 // Its cluster may have grown, and the node may have lost its disk. But the nodes of that cluster keep calling it, and
-// nobody has a reason to call a cluster that has never had a second node. So the node listens for a while before it
-// begins a cluster, and ends for good if such a call comes, then or later.
+// no other node can know a cluster from the inside that has never had a second one. So the node listens for a while
+// before it begins a cluster, and ends for good if a node calls it as a member, then or later.
 
 const (
 	// redialWithin is the longest pause between two calls of a node that is down, before the jitter.
@@ -61,6 +61,16 @@ func (n *Node) listenForCluster(ctx context.Context) error {
 // lockstep has lost that id with its disk, and knows only that lower ids are those of clusters that it has replaced.
 func (c *Config) mayBelongTo(cluster uint64) bool {
 	return cluster == c.Cluster || (c.StateTopic != "" && cluster > c.Cluster)
+}
+
+// knowsAsMember is rpc.Config.Member. It reports whether the cluster in which this node has taken part has the peer.
+func (n *Node) knowsAsMember(peer env.NodeID) (known bool) {
+	n.loop.Call(func() {
+		if s := n.engine.Cluster(); s != nil && !n.engine.Founds() {
+			_, known = s.Node(peer)
+		}
+	})
+	return known
 }
 
 // screenCall is rpc.Config.Screen. It ends the node if that is alone. It lets the nodes of a cluster pass to which this

@@ -119,3 +119,20 @@ func TestARecoveredNodeDoesNotEndWhenALostOneCalls(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// TestAWrongAddressEndsNoLoneNode runs two clusters with the same id. The configuration of one lists the only node of
+// the other, which has never been its member.
+func TestAWrongAddressEndsNoLoneNode(t *testing.T) {
+	t.Parallel()
+	all := everyNodeFirst(t)
+	formatAll(t, all[:1])
+	start(t, all[:1])
+	lone := &pod{t: t, cfg: all[1]}
+	lone.cfg.Nodes = lone.cfg.Nodes[1:2]
+	lone.start()
+	lone.logged("node 1 is not a node of this cluster")
+	topic := metadata.CreateTopic{Name: "later", Partitions: 1, Factor: 1}
+	if err := admin(t, lone.cfg).CreateTopic(t.Context(), topic); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -197,7 +197,7 @@ func (n *Node) run(p *ports) {
 	n.network = rpc.NewNetwork(n.loop, rpc.Config{
 		Cluster: n.cfg.Cluster, Node: env.NodeID(n.cfg.Node), Peers: addresses(n.cfg.topology().Nodes),
 		QueueBytes: n.cfg.Tuning.SendQueueBytes, FrameBytes: n.cfg.frameBytes(), TLS: n.tls.port(), Log: n.log, Secret: sentSecret(n.secrets),
-		MaxBackoff: n.cfg.maxBackoff(), Screen: n.screenCall,
+		MaxBackoff: n.cfg.maxBackoff(), Member: n.knowsAsMember, Screen: n.screenCall,
 	})
 	n.network.SetToken(n.cfg.notedToken())
 	world := env.Env{

@@ -41,9 +41,12 @@ type Config struct {
 	// demands either this proof or a certificate for servers.
 	Secret []byte
 
-	// Screen, if set, is asked about each stream that a node of any cluster opens to this node's number. The caller has
-	// shown the certificate or the secret that the server demands, but may have another cluster id or token. Screen may
-	// wait. After an error, the stream is closed, and the caller soon tries again.
+	// Member, if set, reports whether this node knows a peer to be a member of its cluster, and does not only have its
+	// address. It is asked before each call, outside the event loop.
+	Member func(peer env.NodeID) bool
+	// Screen, if set, is asked about each stream from a node that knows this one as a member of its cluster. The caller
+	// has shown the certificate or the secret that the server demands, but may have another cluster id or token. Screen
+	// may wait. After an error, the stream is closed, and the caller soon tries again.
 	Screen func(ctx context.Context, from env.NodeID, cluster uint64) error
 
 	Log *slog.Logger // default slog.Default()

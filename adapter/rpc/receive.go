@@ -45,7 +45,8 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 	if err != nil {
 		return err
 	}
-	if h := first.GetHello(); n.cfg.Screen != nil && h.GetTo() == uint64(n.cfg.Node) {
+	h := first.GetHello()
+	if n.cfg.Screen != nil && h.GetTo() == uint64(n.cfg.Node) && callsMember(stream.Context()) {
 		if err := n.cfg.Screen(stream.Context(), env.NodeID(h.GetFrom()), h.GetCluster()); err != nil {
 			return status.Error(codes.Unavailable, err.Error())
 		}

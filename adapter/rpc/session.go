@@ -184,8 +184,9 @@ func (n *Network) open(ctx context.Context, p *peer, conn *grpc.ClientConn, numb
 	hello := &raftpb.Envelope{Hello: &raftpb.Hello{
 		Cluster: n.cfg.Cluster, From: uint64(n.cfg.Node), To: uint64(p.id), Session: number, Process: n.process,
 	}}
+	ctx = n.withMembership(n.withToken(ctx), p.id)
 	for lane, method := range methods {
-		s, err := method(n.withToken(ctx))
+		s, err := method(ctx)
 		if err == nil {
 			// If Send fails, its error is always io.EOF. Recv below returns the reason.
 			_ = s.Send(hello)
