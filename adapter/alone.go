@@ -16,9 +16,9 @@ import (
 )
 
 // A node that lists only itself has nobody to ask whether an empty directory means a new cluster.
-// Its cluster may have grown, and the node may have lost its disk. But the nodes of that cluster keep calling it, and
-// no other node can know a cluster from the inside that has never had a second one. So the node listens for a while
-// before it begins a cluster, and ends for good if a node calls it as a member, then or later.
+// Its cluster may have grown, and the node may have lost its disk. The other nodes of that cluster then keep calling
+// it as a member, which cannot happen in a cluster that has only ever had one node. So the node listens for a while
+// before it begins a cluster, and ends for good if such a call comes, then or later.
 
 const (
 	// redialWithin is the longest pause between two calls of a node that is down, before the jitter.

@@ -54,6 +54,19 @@ func grownFromOne(t *testing.T) []*pod {
 	return pods
 }
 
+// begunBesideItsOwn is like grownFromOne, but node 1 has begun an empty cluster while the others were down. All nodes
+// are stopped.
+func begunBesideItsOwn(t *testing.T) []*pod {
+	t.Helper()
+	pods := grownFromOne(t)
+	pods[1].stop()
+	pods[2].stop()
+	pods[0].start()
+	pods[0].logged("node is serving")
+	pods[0].stop()
+	return pods
+}
+
 // endsAsClaimed runs a node until it ends, and checks that it says how to join the other cluster.
 func endsAsClaimed(t *testing.T, serve func(context.Context, adapter.Config, io.Writer) error, p *pod) {
 	t.Helper()
@@ -78,13 +91,8 @@ func TestALoneNodeBeginsNoClusterBesideItsOwn(t *testing.T) {
 func TestAClusterThatALoneNodeHasBegunEndsForGood(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	pods := grownFromOne(t)
+	pods := begunBesideItsOwn(t)
 	lone := pods[0]
-	pods[1].stop()
-	pods[2].stop()
-	lone.start()
-	lone.logged("node is serving")
-	lone.stop()
 
 	pods[1].start()
 	endsAsClaimed(t, adapter.Serve, lone)
@@ -100,13 +108,8 @@ func TestAClusterThatALoneNodeHasBegunEndsForGood(t *testing.T) {
 func TestARecoveredNodeDoesNotEndWhenALostOneCalls(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	pods := grownFromOne(t)
+	pods := begunBesideItsOwn(t)
 	lone := pods[0]
-	pods[1].stop()
-	pods[2].stop()
-	lone.start()
-	lone.logged("node is serving")
-	lone.stop()
 	if err := adapter.Recover(t.Context(), lone.cfg, func(engine.Remains) error { return nil }); err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 // messages of the others whether they can replace it. If they cannot, it keeps its checkpoint and its journal for an
 // operator's recovery.
 
-// signs says until when the messages of other replicas count as a sign of a leader, or of a voter without one.
+// signs has the times until which the group is taken to have a leader, and a voter that asks for votes.
 type signs struct{ leader, candidate time.Duration }
 
 func (p *partition) noteSign(m *raftpb.Message) {
@@ -46,8 +46,8 @@ func (p *partition) othersCanReplace() bool {
 	if now < p.repair.signs.candidate && before == nil && len(wish) == 2 {
 		return true
 	}
-	// A leader sends nothing to a replica that a move has removed. The nodes that had the partition last must do then.
-	// But they may answer without having a copy, if this node is one of them or has had the partition since.
+	// A replica that a move has removed hears no leader, so a reachable majority of the earlier replicas is enough.
+	// That does not hold if this node is one of them or was a target since, because the others may then have no copy.
 	if before == nil {
 		before = wish
 	}
