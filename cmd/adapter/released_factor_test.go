@@ -88,7 +88,7 @@ func ruinedCluster(t *testing.T) live.Cluster {
 		t.Fatalf("the release has loaded its metadata:\n%s", nodes.Output())
 	}
 	for _, n := range nodes {
-		stop(t, n)
+		n.Kill() // the others may have started so recently that they do not catch signals yet
 		n.Program = program(t)
 	}
 	return nodes
