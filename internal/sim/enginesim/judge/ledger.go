@@ -295,16 +295,16 @@ func (c *Ledger) Chooses(b *Book, h *view.Host) (refused func()) {
 	}
 	c.continues(b, c.held(h), settled)
 	b.Destroyed = b.Destroyed || len(damagedSegments(h, b.group)) > 0 // the copies that could repair them are given up
-	var givenUp []*replicasOn
-	for _, o := range c.Hosts {
-		if on := c.on(o); o != h && !on.void[b.group] {
-			on.void[b.group] = true
-			givenUp = append(givenUp, on)
+	before := make([]sim.Time, len(c.Hosts))
+	for i, o := range c.Hosts {
+		before[i] = c.on(o).givenUpNs[b.group]
+		if o != h {
+			c.on(o).givenUpNs[b.group] = c.Now()
 		}
 	}
 	return func() {
-		for _, on := range givenUp {
-			on.void[b.group] = false
+		for i, at := range before {
+			c.on(c.Hosts[i]).givenUpNs[b.group] = at
 		}
 	}
 }

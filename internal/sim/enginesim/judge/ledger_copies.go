@@ -46,8 +46,12 @@ func numberOf(b []byte) int {
 
 // replicasOn says which bytes on the disk of a host belong to no replica any more.
 type replicasOn struct {
-	void  map[env.GroupID]bool     // the replica is fenced or given up
+	void  map[env.GroupID]bool     // the replica is fenced
 	since map[env.GroupID]sim.Time // when the replica got its id; older entries in the journal are not its own
+
+	// givenUpNs says when an operator has told a group to go on without this replica. Its files stay, but may differ from
+	// the chosen copy. So they count again only when a leader has reached the replica under a new id.
+	givenUpNs map[env.GroupID]sim.Time
 
 	rottedNs sim.Time // when a fault first struck the journal; 0 if none has
 
@@ -85,7 +89,8 @@ func (on *replicasOn) installs(g env.GroupID, name string) bool {
 func (c *Ledger) on(h *view.Host) *replicasOn {
 	if c.disks[h] == nil {
 		c.disks[h] = &replicasOn{
-			void: map[env.GroupID]bool{}, since: map[env.GroupID]sim.Time{}, staged: map[env.GroupID]stagedSnapshot{},
+			void: map[env.GroupID]bool{}, since: map[env.GroupID]sim.Time{}, givenUpNs: map[env.GroupID]sim.Time{},
+			staged: map[env.GroupID]stagedSnapshot{},
 		}
 	}
 	return c.disks[h]
@@ -118,6 +123,10 @@ func (c *Ledger) Event(p *view.Process, e *env.Event) {
 	case env.EventReplica:
 		c.on(p.Host).void[e.Group] = false
 		c.on(p.Host).since[e.Group] = c.Now()
+	case env.EventSnapshot, env.EventCommit:
+		if on := c.on(p.Host); on.since[e.Group] > on.givenUpNs[e.Group] {
+			delete(on.givenUpNs, e.Group)
+		}
 	case env.EventMembers:
 		if e.Group == view.MetadataGroup {
 			c.voters.follow(e)
@@ -207,7 +216,7 @@ func (c *Ledger) held(h *view.Host) map[*Record]bool {
 	spoiled := map[*Record]bool{}
 	on := c.on(h)
 	damaged := h.Disk().Damaged()
-	lost := func(g env.GroupID) bool { return on.void[g] || ruins(damaged, g) }
+	lost := func(g env.GroupID) bool { return on.void[g] || on.givenUpNs[g] != 0 || ruins(damaged, g) }
 	if h.GivenUp || h.ForcedOut {
 		return held
 	}
