@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // interruptRecovery ends the process at the k-th change of its disk during the only recovery, and starts it again. It
@@ -73,6 +75,35 @@ func TestAnInterruptedRecoveryIsRepeated(t *testing.T) {
 					}
 				}
 			})
+		}
+	}
+}
+
+// TestARecoveryIsRepeatedAfterAReadError lets it fail twice, because a replica is opened again only after the first
+// such error. Then the error passes, or the operator moves the file away.
+func TestARecoveryIsRepeatedAfterAReadError(t *testing.T) {
+	for lasts, want := range map[bool]int64{false: 5, true: 3} {
+		h := withFiveRecords(t, metadata.CreateTopic{})
+		last := h.filesOfA(".log")[1]
+		h.losesCheckpointOfA()
+		h.start()
+		h.disk.FailReads(last, 0, 1)
+		for range 2 {
+			err := h.w.recoverPartition(h.w.onlyRecovery())
+			if !errors.Is(err, wal.ErrUnread) || !strings.Contains(err.Error(), last) {
+				t.Fatalf("recovery: %v", err)
+			}
+		}
+		if lasts {
+			h.disk.LoseEntry(last)
+		} else {
+			h.disk.LiftFaults()
+		}
+		if err := h.w.recoverPartition(h.w.onlyRecovery()); err != nil {
+			t.Fatal(err)
+		}
+		if end, lost := h.continues(); end != want || len(lost) > 0 {
+			t.Errorf("the log continues at %d, want %d, and lacks %v", end, want, lost)
 		}
 	}
 }

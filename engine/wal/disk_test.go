@@ -34,6 +34,9 @@ type platter struct {
 	failure error             // error of that sync; nil: env.ErrIO
 	full    bool              // no file can grow
 
+	// unreadable reports whether the operation "open" or "read" fails for a file; nil: none does.
+	unreadable func(op, name string) bool
+
 	openFiles int // how many files a process may keep open (wal.Pool); 0: no limit
 }
 
@@ -233,6 +236,8 @@ func (m *mount) Open(name string, mode env.OpenMode, done func(env.File, error))
 		switch {
 		case n == nil && mode == env.OpenExisting, !m.dirs[path.Dir(name)]:
 			return func() { done(nil, env.ErrNotExist) }
+		case m.unreadable != nil && m.unreadable("open", name):
+			return func() { done(nil, env.ErrIO) }
 		case n != nil && mode == env.OpenNew:
 			return func() { done(nil, env.ErrExist) }
 		case n == nil && m.full:
@@ -361,6 +366,9 @@ func (f *fakeFile) WriteAt(p []byte, off int64, done func(error)) {
 func (f *fakeFile) ReadAt(p []byte, off int64, done func(int, error)) {
 	f.op(func() { done(0, env.ErrClosed) }, func() func() {
 		f.m.reads++
+		if f.m.unreadable != nil && f.m.unreadable("read", f.name) {
+			return func() { done(0, env.ErrIO) }
+		}
 		n := 0
 		if off < int64(len(f.node.data)) {
 			n = copy(p, f.node.data[off:])

@@ -152,13 +152,9 @@ func (l *Log) findLeftovers(t *env.Task, names []string) (leftovers []leftover, 
 		if name != e.fileName() {
 			continue // the file is an index
 		}
-		f, err := l.store.Open(t, name, env.OpenExisting)
-		if err != nil {
-			continue // a file that cannot be opened is left out
-		}
-		e.Bytes, err = t.Size(f)
-		f.Close()
-		if err == nil && e.Bytes > 0 {
+		// A file that cannot be opened is listed without a length, because Open removes those that are not listed.
+		if size, err := l.fileLength(t, name); err != nil || size > 0 {
+			e.Bytes = size
 			leftovers = append(leftovers, leftover{extent: e})
 		}
 	}
@@ -166,19 +162,22 @@ func (l *Log) findLeftovers(t *env.Task, names []string) (leftovers []leftover, 
 }
 
 // loadLeftovers reads the list of leftover segments. The list exists only between a Reformat and
-// the first checkpoint after it. If the list is damaged, the log works without leftovers.
-func (l *Log) loadLeftovers(t *env.Task, names []string) error {
+// the first checkpoint after it. If the list is damaged or cannot be read, the files themselves are used.
+func (l *Log) loadLeftovers(t *env.Task, names []string) {
 	l.leftovers = nil
 	if l.durable.state.index != 0 || !slices.Contains(names, leftoversName) {
-		return nil
+		return
 	}
+	var leftovers []leftover
 	p, err := l.store.ReadFile(t, leftoversName)
-	if err != nil {
-		return nil //nolint:nilerr // the log works without leftovers
+	if err == nil {
+		leftovers, err = parseLeftovers(p)
 	}
-	leftovers, err := parseLeftovers(p)
 	if err != nil {
-		return nil //nolint:nilerr // the log works without leftovers
+		leftovers, _ = l.findLeftovers(t, names)
+		leftovers = slices.DeleteFunc(leftovers, func(s leftover) bool { // these were written after the Reformat
+			return s.Generation >= l.durable.generation && s.Generation < compactedGenerations
+		})
 	}
 	for _, s := range leftovers {
 		if slices.Contains(names, s.fileName()) {
@@ -186,7 +185,6 @@ func (l *Log) loadLeftovers(t *env.Task, names []string) error {
 			l.leftovers = append(l.leftovers, s)
 		}
 	}
-	return nil
 }
 
 // Leftovers returns the number of leftover segments, and of other old files that Open had to keep.

@@ -182,9 +182,7 @@ func (l *Log) recommit(t *env.Task, names []string, existing int, lost, damaged 
 func (l *Log) adopt(t *env.Task, c *stored, names []string, verified bool) error {
 	l.durable = *c
 	var bad []BadFile // not l.bad, to which readers of the old log may still add
-	if err := l.loadLeftovers(t, names); err != nil {
-		return err
-	}
+	l.loadLeftovers(t, names)
 	l.skipGenerations(names)
 	segments := make([]*segment, len(c.segments))
 	for i, e := range c.segments {

@@ -17,18 +17,50 @@ import (
 //
 // The log gets the longest run of intact batches, with the terms, the producers and the transactions that they show.
 // Segments do not show the settings, the coordinators of open transactions, or a log start offset inside the first one.
+//
+// If a file cannot be read, the error is ErrUnread and nothing changes, because its records may be intact.
 func (l *Log) Rebuild(t *env.Task) error {
 	if l.state.index != 0 {
 		return nil
 	}
 	// Of two segments with the same base offset, the older comes first, because the newer may be unfinished.
+	best, mixed, err := l.longestRun(t, cmp.Compare[uint32])
+	if err == nil && mixed {
+		var newer *rebuilt
+		newer, _, err = l.longestRun(t, func(a, b uint32) int { return cmp.Compare(b, a) })
+		if err == nil && newer.offsets() > best.offsets() {
+			best = newer
+		}
+	}
+	if l.dead {
+		return ErrStopped
+	}
+	if err != nil || best.bytes == 0 {
+		return err
+	}
+	c := checkpoint{generation: l.generation, state: best.state, producers: best.producers.AppendTo(nil)}
+	c.state.compaction.sealed = true // the last segment may be a compacted one
+	l.become(c, best.segments)
+	return nil
+}
+
+// longestRun returns the run with the most bytes. Of segments with the same base offset, it prefers the first in the
+// given order of generations. It also reports whether files from before and after a compaction are mixed.
+func (l *Log) longestRun(t *env.Task, order func(a, b uint32) int) (best *rebuilt, mixed bool, err error) {
 	leftovers := slices.SortedFunc(slices.Values(l.leftovers), func(a, b leftover) int {
-		return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(a.Generation, b.Generation))
+		return cmp.Or(cmp.Compare(a.Base, b.Base), order(a.Generation, b.Generation))
 	})
-	var run, best *rebuilt
+	best = &rebuilt{}
+	var run *rebuilt
 	for _, old := range leftovers {
+		compacted := old.Generation >= compactedGenerations
 		if run != nil && old.Base < run.state.end {
+			mixed = mixed || compacted
 			continue
+		}
+		if run != nil && compacted && len(run.producers.Transactions()) > 0 {
+			mixed = true
+			run = nil // the compaction may have removed the markers of these transactions
 		}
 		if run == nil || old.Base > run.state.end {
 			run = &rebuilt{state: l.state, producers: producer.New(l.state.settings.producers())}
@@ -36,22 +68,13 @@ func (l *Log) Rebuild(t *env.Task) error {
 			run.state.end = old.Base
 		}
 		if err := l.addLeftover(t, run, old.extent); err != nil {
-			return err
+			return nil, false, err
 		}
-		if best == nil || run.bytes > best.bytes {
+		if run.bytes > best.bytes {
 			best = run
 		}
 	}
-	if l.dead {
-		return ErrStopped
-	}
-	if best == nil || best.bytes == 0 {
-		return nil
-	}
-	c := checkpoint{generation: l.generation, state: best.state, producers: best.producers.AppendTo(nil)}
-	c.state.compaction.sealed = true // the last segment may be a compacted one
-	l.become(c, best.segments)
-	return nil
+	return best, mixed, nil
 }
 
 // rebuilt is the log that consecutive leftover segments make.
@@ -62,26 +85,39 @@ type rebuilt struct {
 	bytes     int64
 }
 
+func (run *rebuilt) offsets() int64 { return run.state.end - run.state.start }
+
 // addLeftover adds the batches of a file up to the first bad one. It syncs the file, because a checkpoint will rely
 // on it.
 func (l *Log) addLeftover(t *env.Task, run *rebuilt, old extent) error {
+	f, err := l.store.Open(t, old.fileName(), env.OpenExisting)
+	if err != nil {
+		return l.unreadLeftover(old, err)
+	}
+	defer f.Close()
+	if old.Bytes, err = t.Size(f); err != nil { // an interrupted recovery may have cut the file
+		return l.unreadLeftover(old, err)
+	}
 	s := l.newSegment(extent{
 		Base: old.Base, End: old.Base, Interval: l.state.settings.IndexIntervalBytes, MaxTime: math.MinInt64,
 		Generation: old.Generation, Compacted: old.Generation >= compactedGenerations,
 	})
 	s.index = &index{}
 	s.old = true
-	if size, err := l.fileLength(t, old.fileName()); err == nil {
-		old.Bytes = size // an interrupted recovery may have cut the file
-	}
 	file := l.newSegment(old)
 	file.issued = old.Bytes
 	defer file.file.retire(nil)
 	r := &batchReader{l: l, s: file}
 	for s.Bytes < old.Bytes {
 		batch, h, err := r.anyBatch(t, s.Bytes, s.Compacted)
+		if r.failed {
+			return l.unreadLeftover(old, err)
+		}
 		if err != nil || !run.add(s, batch, &h) {
 			break
+		}
+		if s.Compacted && s.Bytes == old.Bytes && l.mayBeAborted(s, &h) {
+			run.noteProducer(s, batch, &h) // its transaction is open until a marker follows
 		}
 	}
 	s.overlong = s.Bytes < old.Bytes
@@ -90,7 +126,26 @@ func (l *Log) addLeftover(t *env.Task, run *rebuilt, old extent) error {
 	}
 	s.issued = s.Bytes
 	run.segments = append(run.segments, s)
-	return l.syncFile(t, s.fileName())
+	return t.Sync(f)
+}
+
+// unreadLeftover returns the error for a leftover that cannot be read. It tells the operator how to go on.
+func (l *Log) unreadLeftover(old extent, err error) error {
+	return fmt.Errorf("%w: %s/%s: %w; try again, and if the error lasts, replace the file by a copy of what can be "+
+		"read, or move it away to give up its records", ErrUnread, l.cfg.Dir, old.fileName(), err)
+}
+
+// mayBeAborted reports whether the last batch of a compacted leftover may belong to an aborted transaction. A
+// compaction keeps such a batch only as its very last one, and unchanged. So the batch is committed if the same or an
+// earlier compaction went further, or if any compacted segment begins right after it, as those follow a kept batch.
+func (l *Log) mayBeAborted(s *segment, h *record.Header) bool {
+	if !h.Transactional() || h.Control() || int64(h.Count) != h.NextOffset()-h.BaseOffset {
+		return false
+	}
+	return !slices.ContainsFunc(l.leftovers, func(o leftover) bool {
+		further := o.Base == s.End || (o.Base > s.End && o.Generation <= s.Generation)
+		return further && o.Generation >= compactedGenerations
+	})
 }
 
 // anyBatch returns the valid batch at a position, whatever its base offset and its term are.
@@ -119,7 +174,7 @@ func (run *rebuilt) add(s *segment, batch []byte, h *record.Header) bool {
 	case h.LeaderEpoch < 0 || term < termAt(run.state.terms, s.End):
 		return false
 	case s.Compacted && h.BaseOffset >= s.End && h.NextOffset() > h.BaseOffset:
-		s.index.addCompacted(batch, s.End, s.Bytes, s.Interval) // all its transactions are committed
+		s.index.addCompacted(batch, s.End, s.Bytes, s.Interval)
 	case h.BaseOffset == s.End && run.noteProducer(s, batch, h):
 		s.index.add(s.End, s.Bytes, s.Interval)
 	default:
