@@ -49,8 +49,8 @@ type replicasOn struct {
 	void  map[env.GroupID]bool     // the replica is fenced
 	since map[env.GroupID]sim.Time // when the replica got its id; older entries in the journal are not its own
 
-	// givenUpNs says when an operator has told a group to go on without this replica. Its files stay, but may differ from
-	// the chosen copy. So they count again only when a leader has reached the replica under a new id.
+	// givenUpNs says when an operator has told a group to go on without this replica. Its files stay, but may differ
+	// from the chosen copy. So they count again only when a leader has reached the replica under a new id.
 	givenUpNs map[env.GroupID]sim.Time
 
 	rottedNs sim.Time // when a fault first struck the journal; 0 if none has
@@ -124,8 +124,14 @@ func (c *Ledger) Event(p *view.Process, e *env.Event) {
 		c.on(p.Host).void[e.Group] = false
 		c.on(p.Host).since[e.Group] = c.Now()
 	case env.EventSnapshot, env.EventCommit:
-		if on := c.on(p.Host); on.since[e.Group] > on.givenUpNs[e.Group] {
+		on := c.on(p.Host)
+		on.void[e.Group] = false // a fenced replica commits again only if an operator has recovered it
+		if on.since[e.Group] > on.givenUpNs[e.Group] {
 			delete(on.givenUpNs, e.Group)
+		}
+	case env.EventTakesOver:
+		if on := c.on(p.Host); on.void[e.Group] || on.givenUpNs[e.Group] != 0 {
+			on.since[e.Group] = c.Now()
 		}
 	case env.EventMembers:
 		if e.Group == view.MetadataGroup {
@@ -338,8 +344,10 @@ func (c *Ledger) Struck(h *view.Host, file string) {
 	if on := c.on(h); area == schedule.AreaJournal && on.rottedNs == 0 {
 		on.rottedNs = c.Now()
 	}
-	repairable := area == schedule.AreaCheckpoint && !ruins(h.Disk().Damaged(), group)
-	if group <= view.MetadataGroup && !repairable {
+	if area == schedule.AreaCheckpoint && !ruins(h.Disk().Damaged(), group) {
+		return // the other file of the checkpoint is enough
+	}
+	if group <= view.MetadataGroup {
 		c.hurtVoter(h, area == schedule.AreaJournal)
 	}
 	spoiled := map[*Record]bool{}
