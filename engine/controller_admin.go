@@ -276,7 +276,8 @@ func (m *managed) refuseNeeded(node env.NodeID, lost bool) *metadata.Error {
 		return errNotUpToDate()
 	}
 	if !othersActive(s, node) {
-		return &metadata.Error{Code: metadata.InvalidRequest, Text: fmt.Sprintf("node %d is the only one that takes part in the cluster: add one first", node)}
+		return &metadata.Error{Code: metadata.InvalidRequest, Text: fmt.Sprintf(
+			"node %d is the only one that takes part in the cluster: undrain another, or add one first", node)}
 	}
 	if lost {
 		return m.refuseLastHeard(s, node)
