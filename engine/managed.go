@@ -43,7 +43,6 @@ type managed struct {
 	askingForNewest bool          // hasBeenCurrent has called ClusterBarrier, which has no result yet
 	leftoverKnown   bool          // findLeftover has filled the list `leftover`
 	leftover        []env.GroupID // groups that have a directory, but are not in the journal
-	strays          []env.GroupID // control.Plan.Strays of the last plan
 	emptying        []string      // renamed directories whose files are being removed
 	nextReview      due           // when repeatLost runs next
 	membersChanged  bool          // a group may have changed its members, so a move may be complete
@@ -183,7 +182,6 @@ func (m *managed) tick(now time.Duration) {
 	m.actOnState()
 	if m.membersChanged && m.state != nil {
 		m.reportMoves()
-		m.reportStrays()
 	}
 	m.plan(now)
 	m.transferToPreferred(now)

@@ -30,25 +30,6 @@ func (m *managed) reportMoves() {
 	}
 }
 
-// reportStrays reports the partitions that this node leads although the metadata knows of no replica here. That is so
-// after a recovery from a copy that a move has left behind. Without the report, the targets would never ask this node
-// for a replica, and it could be removed with the only copy.
-func (m *managed) reportStrays() {
-	for _, g := range m.strays {
-		p := m.n.byGroup[g]
-		if p == nil || p.settling || !p.leads() {
-			continue
-		}
-		p.settling = true
-		p.replica.ReadBarrier(m.n.cfg.LostEvery, func(err error) {
-			p.settling = false
-			if err == nil {
-				m.submit(metadata.ReportHolder{Group: g, Node: m.n.cfg.Node})
-			}
-		})
-	}
-}
-
 // moveComplete reports whether the members are exactly the target replicas, and all of them vote.
 func moveComplete(s membership.State, wish []env.NodeID) bool {
 	if s.Joint() || len(s.Members) != len(wish) {

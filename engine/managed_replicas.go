@@ -33,7 +33,6 @@ func (m *managed) updateReplicas() {
 	place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
 	plan := control.Next(m.state, place, m.hosted(), replicasAtOnce)
 	m.reportAbsent(plan.Absent)
-	m.strays = plan.Strays
 	if len(plan.Begin)+len(plan.End)+len(plan.Dropped)+len(m.leftover) == 0 && m.leftoverKnown {
 		m.unfinished = len(plan.Absent) > 0
 		return

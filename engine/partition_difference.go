@@ -97,7 +97,10 @@ func (n *Node) ChooseReplica(g env.GroupID, done func(error)) {
 	}
 	p.choosing = true
 	p.task("choose", func(t *env.Task) {
-		err := p.replica.PrepareChoice(t)
+		err := p.becomeHolder(t)
+		if err == nil {
+			err = p.replica.PrepareChoice(t)
+		}
 		p.choosing = false
 		if err == nil && (p.phase != phaseDiffers || p.ended || !n.Ready()) {
 			err = ErrNotStopped

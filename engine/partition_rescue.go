@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
@@ -39,6 +40,16 @@ func (n *Node) RecoverPartition(plan Recovery, done func(error)) {
 		done(ErrPlanOutdated)
 		return
 	}
+	if p.isStray() {
+		n.tasks.Go("holder", func(t *env.Task) {
+			if err := p.becomeHolder(t); err != nil {
+				done(err)
+				return
+			}
+			n.RecoverPartition(plan, done)
+		})
+		return
+	}
 	p.rescue = &rescue{plan: plan, done: done, lacksFiles: p.phase == phaseRepairing}
 	switch {
 	case p.serves():
@@ -51,6 +62,25 @@ func (n *Node) RecoverPartition(plan Recovery, done func(error)) {
 	default:
 		p.replace()
 	}
+}
+
+// isStray reports whether the metadata knows of no replica on this node, because a move has left this one behind.
+func (p *partition) isStray() bool {
+	return p.placed != nil && !slices.Contains(p.placed.Holders(), p.node.cfg.Node)
+}
+
+// becomeHolder tells the metadata of a stray replica, and must succeed before the partition continues with it.
+// Otherwise the targets would never ask this node for a replica, and it could be removed with the only copy.
+func (p *partition) becomeHolder(t *env.Task) error {
+	n := p.node
+	for end := n.env.Clock.Monotonic() + n.transferTimeout(); p.isStray(); t.Sleep(n.env.Clock, n.cfg.Tick) {
+		if p.ended || !n.Ready() || n.env.Clock.Monotonic() >= end {
+			return fmt.Errorf("%w: the controller has not accepted the copy that a move has left on node %d; "+
+				"all nodes must be upgraded for that", ErrPlanOutdated, n.cfg.Node)
+		}
+		n.managed.submit(metadata.ReportHolder{Group: p.spec.Group, Node: n.cfg.Node})
+	}
+	return nil
 }
 
 // isAsPlanned reports whether the partition still has no leader, and the copy for which a recovery was planned.

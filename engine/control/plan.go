@@ -51,9 +51,6 @@ type Plan struct {
 	// longer a target replica and does not host them. The node must tell the leaders of these
 	// groups that it has no replica.
 	Absent []env.GroupID
-	// Strays lists groups that the node keeps although the metadata does not assign them to it,
-	// because it has not heard that they have removed its replica.
-	Strays []env.GroupID
 }
 
 // Next returns the plan for a node. The parameter `at` describes the node, and `hosted` lists the
@@ -132,8 +129,6 @@ func (d *decision) placed(p *metadata.Partition, h Hosted) {
 func (d *decision) misplaced(h Hosted) {
 	if v := d.s.Verdict(h.Group); v == metadata.Drop || h.Ended || v == metadata.Keep && (h.Vacant || h.Silent) {
 		d.End = d.add(d.End, h.Group)
-	} else if v == metadata.Keep {
-		d.Strays = d.add(d.Strays, h.Group)
 	}
 }
 

@@ -81,9 +81,9 @@ func (c SkipIDs) apply(t *transaction) (Answer, *Error) {
 	return Done{Changed: t.changed}, nil
 }
 
-// ReportHolder adds a node to the holders of a partition. The node sends it if it leads the partition although the
-// metadata knows of no replica there, because a recovery has continued with a copy that a move had left behind. The
-// partition then moves from this node to its targets. The command may be repeated. The answer is of type Done.
+// ReportHolder adds a node to the holders of a partition. The node sends it before a recovery continues with a copy
+// that a move has left behind there. The partition then moves from this node to its targets. The command may be
+// repeated. The answer is of type Done.
 type ReportHolder struct {
 	Group env.GroupID
 	Node  env.NodeID

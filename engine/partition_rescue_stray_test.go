@@ -32,6 +32,9 @@ func TestARecoveryFromACopyThatAMoveHasLeftBehind(t *testing.T) {
 	if err := w.recoverPartition(r); err != nil {
 		t.Fatal(err)
 	}
+	if holders := left.node.Cluster().Partition(g).Holders(); !slices.Contains(holders, left.id) {
+		t.Errorf("the holders are %v, so the node with the only copy can be removed", holders)
+	}
 	w.until(func() bool { return !left.hasDirectory(g) }, "move to the target")
 	w.settled("t", 4)
 	if isr := w.nodes[3].node.Status(g).ISR; !slices.Equal(isr, []env.NodeID{4}) {
