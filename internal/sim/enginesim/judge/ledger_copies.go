@@ -206,6 +206,12 @@ func (c *Ledger) Follow(s *metadata.State) {
 					b.places = append(b.places, nodes)
 				}
 			}
+			for _, id := range p.Tried {
+				// A holder that was never a target has the copy with which a recovery has continued.
+				if !slices.Contains(slices.Concat(b.places...), id) {
+					b.places = append(b.places, []env.NodeID{id})
+				}
+			}
 			if p.Moving() {
 				b.changedNs = c.Now()
 				b.returned = b.returned || slices.Equal(p.Wish, b.places[0])
