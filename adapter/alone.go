@@ -128,7 +128,7 @@ func isAlone(e *engine.Node, self env.NodeID) (alone, known bool) {
 func (n *Node) noteClaim(by env.NodeID) {
 	n.claimed.Do(func() {
 		const text = "Node %d of another cluster has called this node. No node starts in a directory with this file.\n"
-		err := durable.WriteFile(n.cfg.claimFile(), fmt.Appendf(nil, text, by), 0o644)
+		err := durable.WriteFile(n.cfg.claimFile(), fmt.Appendf(nil, text, by), 0o600)
 		n.fail(errors.Join(n.cfg.errClaimed(), err))
 	})
 }

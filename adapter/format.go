@@ -72,6 +72,10 @@ func format(c Config, mode engine.FormatMode) error {
 			done(err)
 			return
 		}
+		if err := durable.MakePrivate(c.Data); err != nil {
+			done(err)
+			return
+		}
 		new(env.Tasks).Go("format", func(t *env.Task) { done(formatNode(t, e, c, mode)) })
 	})
 	if errors.Is(err, ErrInput) {

@@ -52,7 +52,7 @@ func onDiskUntil(ctx context.Context, dir string, work func(e env.Env, done func
 	})
 }
 
-// openDisk locks and opens a data directory. Its errors match ErrInput.
+// openDisk locks and opens a data directory, and makes it private. Its errors match ErrInput.
 func openDisk(loop *osenv.Loop, dir string) (*osenv.Disk, error) {
 	disk, err := osenv.OpenDisk(loop, dir)
 	switch {
@@ -60,6 +60,9 @@ func openDisk(loop *osenv.Loop, dir string) (*osenv.Disk, error) {
 		return nil, inputf("data directory %s does not exist; create it with \"adapter format\"", dir)
 	case err != nil:
 		return nil, inputError{err}
+	}
+	if err := makePrivate(dir); err != nil {
+		return nil, inputError{errors.Join(err, disk.Close())}
 	}
 	return disk, nil
 }

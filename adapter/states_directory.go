@@ -61,7 +61,7 @@ func (c *Config) remember(replacedBy uint64) error {
 	if err := durable.MkdirAll(filepath.Dir(c.Data)); err != nil {
 		return inputf("data: %w", err)
 	}
-	return durable.WriteFile(c.Data+noteEnding, b, 0o644)
+	return durable.WriteFile(c.Data+noteEnding, b, 0o600)
 }
 
 // readNote returns the note of a data directory, or nil if it is missing or damaged.

@@ -184,7 +184,7 @@ func (d *Disk) forget(f *File) {
 // openRegular opens a file and returns an error if it is not a regular file. Without this, the
 // error for a directory would depend on the operating system.
 func openRegular(root *os.Root, name string, flags int) (*os.File, fs.FileInfo, error) {
-	f, err := root.OpenFile(name, flags, 0o644)
+	f, err := root.OpenFile(name, flags, 0o600)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -47,7 +47,7 @@ func rooted(dir string) string {
 // Mkdir implements env.Disk.
 func (d *Disk) Mkdir(dir string, done func(error)) {
 	dir = rooted(dir)
-	d.directory(verbMkdir, dir, func() error { return d.root.MkdirAll(dir, 0o755) }, done)
+	d.directory(verbMkdir, dir, func() error { return d.root.MkdirAll(dir, 0o700) }, done)
 }
 
 // List implements env.Disk.

@@ -233,7 +233,7 @@ func codeError(err error, code engine.Code) error {
 // createHistory creates the history file, before the first record is sent or read. It does not
 // overwrite an existing file.
 func createHistory(name string) (*os.File, error) {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
 	case errors.Is(err, fs.ErrExist):
 		return nil, usage{fmt.Errorf("--history: %s already exists; choose another name or remove it", name)}

@@ -1,5 +1,5 @@
-// Package durable creates directories and files whose content and names survive a power loss. It is for
-// what a program prepares before a node runs. The node itself writes through env.Disk.
+// Package durable creates directories and files whose content and names survive a power loss, and keeps them
+// from other users. It is for what a program prepares before a node runs. The node itself writes through env.Disk.
 package durable
 
 import (
@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// MkdirAll creates a directory and its missing parents, as os.MkdirAll does. It also syncs the names of
+// MkdirAll creates a directory and its missing parents, which only this user may enter. It also syncs the names of
 // parents that exist already, because an interrupted call may have created them.
 func MkdirAll(dir string) error {
 	dir, err := filepath.Abs(dir)
@@ -21,7 +21,7 @@ func MkdirAll(dir string) error {
 	for up := dir; missing(up); up = filepath.Dir(up) {
 		made = append(made, up)
 	}
-	err = os.MkdirAll(dir, 0o755)
+	err = os.MkdirAll(dir, 0o700)
 	for up := dir; err == nil && filepath.Dir(up) != up; up = filepath.Dir(up) {
 		err = SyncDir(filepath.Dir(up))
 	}
@@ -43,6 +43,7 @@ func missing(dir string) bool {
 // WriteFile replaces a file. After a crash, the file has either its old or its new content.
 func WriteFile(name string, content []byte, mode fs.FileMode) error {
 	part := name + ".new"
+	_ = os.Remove(part) // one that a crash has left would keep its mode
 	f, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,11 +14,17 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/backup"
+	"github.com/lockstep-log/lockstep/internal/durable"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 )
 
 // Backup writes the states that all partitions had at one moment during the call.
 func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
+	if f, isFile := w.(*os.File); isFile {
+		if err := durable.MakeFilePrivate(f); err != nil {
+			return fmt.Errorf("lockstep: write the backup: %w", err)
+		}
+	}
 	keys, err := n.PartitionKeys(ctx)
 	if err != nil {
 		return err
