@@ -5,6 +5,7 @@ kind: Kustomization
 namespace: lockstep
 resources:
   - namespace.yaml
+  - network-policy.yaml
   - services.yaml
   - statefulset.yaml
   - disruption-budget.yaml

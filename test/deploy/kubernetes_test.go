@@ -59,6 +59,7 @@ func TestKubernetes(t *testing.T) {
 	if _, err := k.try("apply", "--validate=strict", "-k", "deploy/kubernetes"); err != nil {
 		t.Fatal(err)
 	}
+	k.get(new(struct{}), "networkpolicy", "lockstep") // TestWhoReachesThePods checks its rules
 	var list podList
 	if !livetest.Eventually(func() bool { k.get(&list, "pods"); return len(list.Items) == 3 }) {
 		t.Fatalf("there are %d pods instead of 3", len(list.Items))
