@@ -14,24 +14,12 @@ import (
 	"github.com/lockstep-log/lockstep/input"
 )
 
-// maxConfigBytes limits the size of a configuration file. It is far more than any real
-// configuration needs.
-const maxConfigBytes = 4 << 20
-
 // LoadConfig reads and checks a configuration file. Its errors match ErrInput and contain the
 // name of the file and, if possible, the line.
 func LoadConfig(file string) (Config, error) {
-	f, err := os.Open(file)
+	b, err := input.Configuration.Read(file)
 	if err != nil {
 		return Config{}, inputf("configuration: %w", err)
-	}
-	defer func() { _ = f.Close() }()
-	b, err := io.ReadAll(io.LimitReader(f, maxConfigBytes+1))
-	if err != nil {
-		return Config{}, inputf("configuration: %w", err)
-	}
-	if len(b) > maxConfigBytes {
-		return Config{}, inputf("%s: the file has more than %d bytes, too many for a configuration", file, maxConfigBytes)
 	}
 	c, err := ParseConfig(b)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -159,7 +158,7 @@ func (c *Config) superUsers() (principals []string) {
 // ReadSecret reads a password or another secret text from a file, and removes the spaces and line
 // ends around it. Errors match ErrInput and do not contain the text.
 func ReadSecret(file string) (string, error) {
-	b, err := os.ReadFile(file)
+	b, err := input.Secret.Read(file)
 	if err != nil {
 		return "", inputError{err}
 	}
@@ -200,7 +199,7 @@ func (c *Config) nodeSecrets() (all [][]byte, err error) {
 	if file == "" {
 		return nil, nil
 	}
-	b, err := os.ReadFile(file)
+	b, err := input.Secret.Read(file)
 	if err == nil {
 		b, err = input.Text(b)
 	}

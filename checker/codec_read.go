@@ -31,6 +31,7 @@ var (
 func ReadHistory(r io.Reader) (*History, error) {
 	d := &decoder{in: bufio.NewScanner(input.NewReader(r)), h: &History{}}
 	d.in.Buffer(make([]byte, 0, 1<<16), maxLineBytes)
+	d.in.Split(d.split)
 	if err := d.header(); err != nil {
 		return nil, err
 	}
@@ -55,8 +56,20 @@ type decoder struct {
 	in    *bufio.Scanner
 	n     uint64 // number of the last line that was read, from 1
 	lines uint64 // number of lines that were read and are not blank
+	blank int    // bytes of the blank lines since the last other line
 	h     *History
 	done  bool
+}
+
+// maxBlankBytes limits the blank lines in a row, so that a large file with nothing else is not read to its end.
+const maxBlankBytes = 1 << 20
+
+// split is bufio.ScanLines with that limit.
+func (d *decoder) split(data []byte, atEOF bool) (int, []byte, error) {
+	if d.blank > maxBlankBytes {
+		return 0, nil, fmt.Errorf("%w: more than %d bytes of blank lines", ErrMalformed, maxBlankBytes)
+	}
+	return bufio.ScanLines(data, atEOF)
 }
 
 // scanned reads the next line that is not blank. It reports whether there is one.
@@ -65,8 +78,10 @@ func (d *decoder) scanned() bool {
 		d.n++
 		if len(bytes.TrimSpace(d.in.Bytes())) > 0 {
 			d.lines++
+			d.blank = 0
 			return true
 		}
+		d.blank += len(d.in.Bytes()) + 1
 	}
 	return false
 }
@@ -76,6 +91,9 @@ func (d *decoder) unread(err error) error {
 	switch {
 	case errors.Is(err, input.ErrEncoding): // err already has the number of the line
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
+	case errors.Is(err, bufio.ErrTooLong) && d.lines == 0:
+		return fmt.Errorf("line %d: %w: longer than %d bytes; give the file that `--history` wrote",
+			d.n+1, ErrFormat, maxLineBytes)
 	case errors.Is(err, bufio.ErrTooLong):
 		return fmt.Errorf("line %d: %w: longer than %d bytes; record smaller batches or fetches", d.n+1, ErrMalformed, maxLineBytes)
 	default:

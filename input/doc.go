@@ -8,6 +8,8 @@
 //   - Paths that begin with ~, which a shell does not expand in a file or after "=": Path.
 //   - Addresses: HostPort.
 //
+// File reads the files that users name, and has their limits, so that a wrong file cannot fill the memory.
+//
 // If an input is ambiguous, the error names both possible meanings. Errors are one line without a
 // prefix; the caller adds the file, the line and the field.
 package input

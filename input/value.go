@@ -56,7 +56,7 @@ func truth(text string) (string, error) {
 // JSON rewrites the numbers and booleans of a document so that encoding/json can decode them into
 // the Go type t. For example, it changes "64MiB" to 67108864 and 3.0 to 3. It changes nothing else
 // and keeps all line breaks. If it cannot parse a value, it leaves the value unchanged, and the
-// decoder reports the error.
+// decoder reports the error. The same holds for all text from the first value that is deeper than MaxDepth.
 func JSON(text []byte, t reflect.Type) []byte {
 	s := speller{text: text, dec: json.NewDecoder(bytes.NewReader(text))}
 	s.dec.UseNumber()
@@ -74,6 +74,8 @@ type speller struct {
 	dec  *json.Decoder
 	out  []byte
 	done int // number of bytes of text that were copied to out
+
+	depth int // number of lists and objects that are open
 }
 
 // value reads one value for a field of type t. t is nil if the field is unknown. The method returns
@@ -89,7 +91,9 @@ func (s *speller) value(field string, t reflect.Type, quoted bool) bool {
 	}
 	switch v := token.(type) {
 	case json.Delim:
-		return s.inside(v, field, t)
+		s.depth++
+		defer func() { s.depth-- }()
+		return s.depth <= MaxDepth && s.inside(v, field, t)
 	case string:
 		if !quoted {
 			s.spell(from, field, t, v)

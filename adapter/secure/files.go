@@ -7,8 +7,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/input"
@@ -97,23 +95,12 @@ func readRoots(file string) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// maxFileBytes limits the size of a file. The largest usual file is a bundle of all public
-// authorities, with about 250 KiB.
-const maxFileBytes = 4 << 20
-
 // readPEM reads a text file with PEM blocks. `what` is the purpose of the file, for errors.
 func readPEM(what, file string) ([]byte, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", what, err)
-	}
-	defer func() { _ = f.Close() }() // the file was only read, so this error does not matter
-	b, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
+	b, err := input.PEM.Read(file)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", what, err)
-	case len(b) > maxFileBytes:
-		return nil, fmt.Errorf("%s %s: the file has more than %d bytes", what, file, maxFileBytes)
 	case len(b) == 0:
 		return nil, fmt.Errorf("%s %s: the file is empty", what, file)
 	}

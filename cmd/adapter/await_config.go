@@ -7,8 +7,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"time"
+
+	"github.com/lockstep-log/lockstep/input"
 )
 
 // configLookEvery is the time between two looks at a configuration file that is not there yet.
@@ -19,7 +20,7 @@ const configLookEvery = 100 * time.Millisecond
 func awaitConfig(ctx context.Context, file string, log io.Writer) bool {
 	var before []byte
 	for first := true; ; first = false {
-		now, err := os.ReadFile(file)
+		now, err := input.Configuration.Read(file)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) || len(now) > 0 && bytes.Equal(now, before) {
 			return true
 		}

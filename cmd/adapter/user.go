@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/input"
 )
 
 func userCommand() *cobra.Command {
@@ -84,9 +85,9 @@ func newPassword(cmd *cobra.Command, file, name string) (string, error) {
 	case file != "":
 		return adapter.ReadSecret(file)
 	case !isTerminal(cmd.InOrStdin()):
-		b, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), 1<<16))
+		b, err := input.Secret.ReadStream("standard input", cmd.InOrStdin())
 		if err != nil {
-			return "", err
+			return "", usage{err}
 		}
 		return adapter.ParseSecret("standard input", b)
 	}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"io/fs"
 	"math"
 	"time"
 )
@@ -71,6 +72,7 @@ func Read(r io.Reader) (*Backup, error) {
 		return nil, err
 	}
 	b := &Backup{Cluster: le.Uint64(h), Term: le.Uint64(h[8:]), Time: time.Unix(0, int64(le.Uint64(h[16:])))}
+	most := sizeOf(r)
 	for range le.Uint64(h[24:]) {
 		size, err := read(summed, 8)
 		if err != nil {
@@ -78,6 +80,9 @@ func Read(r io.Reader) (*Backup, error) {
 		}
 		if le.Uint64(size) == 0 {
 			return nil, fmt.Errorf("%w: a state is empty", ErrDamaged)
+		}
+		if le.Uint64(size) > most {
+			return nil, errCut
 		}
 		s, err := read(summed, le.Uint64(size))
 		if err != nil {
@@ -96,6 +101,16 @@ func Read(r io.Reader) (*Backup, error) {
 		return nil, fmt.Errorf("%w: other bytes follow its end", ErrDamaged)
 	}
 	return b, nil
+}
+
+// sizeOf returns the size of r if it is a regular file, and otherwise the largest number.
+func sizeOf(r io.Reader) uint64 {
+	if f, ok := r.(fs.File); ok {
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return uint64(info.Size())
+		}
+	}
+	return math.MaxUint64
 }
 
 var errCut = fmt.Errorf("%w: it ends too early", ErrDamaged)

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"os"
@@ -96,11 +95,12 @@ func historyPage(h *checker.History, a *checked) *page.Page {
 }
 
 func readHistory(path string) (*checker.History, error) {
-	b, err := os.ReadFile(path)
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	return checker.ReadHistory(bytes.NewReader(b))
+	defer func() { _ = f.Close() }()
+	return checker.ReadHistory(f)
 }
 
 func checkCode(h *checker.History, a *checked) int {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/input/waiting"
 	"github.com/lockstep-log/lockstep/internal/shell"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
@@ -121,7 +122,7 @@ func (f *mutantFlags) knownSeeds() (map[string]uint64, error) {
 	if f.page != "" {
 		return nil, core.BadInputf("--known and --markdown cannot be combined: the page lists the lowest seeds, which --known does not look for")
 	}
-	page, err := os.ReadFile(f.known)
+	page, err := input.Page.Read(f.known)
 	if err != nil {
 		return nil, core.BadInputf("--known: %w", err)
 	}
@@ -135,7 +136,7 @@ func (f *mutantFlags) knownSeeds() (map[string]uint64, error) {
 // writeMutantsPage updates the table of planted bugs in a Markdown file. For bugs that were not tried
 // this time, it keeps the old results.
 func writeMutantsPage(file string, all []explore.Mutant, catches []*explore.Catch) error {
-	page, err := os.ReadFile(file)
+	page, err := input.Page.Read(file)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		err = explore.WriteFile(file, func(w io.Writer) error {
 			_, err := w.Write(explore.MutantsPage(page, all, catches))

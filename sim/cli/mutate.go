@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/input/waiting"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
@@ -156,7 +157,7 @@ func (f *mutateFlags) writePage(fates []*explore.Fate) error {
 	if !slices.Equal(f.packages, defaultPackages) {
 		command += " --packages " + strings.Join(f.packages, ",")
 	}
-	page, err := os.ReadFile(f.page)
+	page, err := input.Page.Read(f.page)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

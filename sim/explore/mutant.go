@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/lockstep-log/lockstep/input"
 )
 
 // Mutant is a planted bug: a patch, and the oracle that must find it.
@@ -44,7 +46,7 @@ func LoadMutants(dir string) ([]Mutant, error) {
 	slices.Sort(paths)
 	mutants := make([]Mutant, 0, len(paths))
 	for _, path := range paths {
-		b, err := os.ReadFile(path)
+		b, err := input.Patch.Read(path)
 		if err != nil {
 			return nil, err
 		}

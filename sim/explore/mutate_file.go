@@ -62,6 +62,12 @@ func openMutationFile(path string, resume bool, head mutationHead) (*mutationFil
 	return m, m.add(mutationLine{Head: &head})
 }
 
+// maxResultBytes limits a line of the file.
+const maxResultBytes = 64 << 20
+
+var errLongResult = fmt.Errorf("it is not a file with results of sim mutate: a line has more than %d MiB",
+	maxResultBytes>>20)
+
 // mayReplaceResults returns an error if a new hunt must not overwrite the file. A hunt may
 // overwrite only an empty file or the results of another hunt. If `few` is true, the new hunt tries
 // only the mutations that the user has named (--only). It may then overwrite only results of a hunt
@@ -74,12 +80,14 @@ func mayReplaceResults(path string, few bool) error {
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	text, err := bufio.NewReader(f).ReadBytes('\n')
+	text, err := bufio.NewReaderSize(f, maxResultBytes).ReadSlice('\n')
 	if errors.Is(err, io.EOF) && len(text) == 0 {
 		return nil
 	}
 	var line mutationLine
 	switch {
+	case errors.Is(err, bufio.ErrBufferFull):
+		return errLongResult
 	case err != nil && !errors.Is(err, io.EOF):
 		return err
 	case json.Unmarshal(input.JSON(text, reflect.TypeFor[mutationLine]()), &line) != nil || line.Head == nil:
@@ -113,13 +121,15 @@ func (m *mutationFile) read(path string, head mutationHead) error {
 
 // lines reads all complete lines and returns their length.
 func (m *mutationFile) lines(r io.Reader, head mutationHead) (whole int64, err error) {
-	for lines := bufio.NewReader(r); ; {
-		text, err := lines.ReadBytes('\n')
+	for lines := bufio.NewReaderSize(r, maxResultBytes); ; {
+		text, err := lines.ReadSlice('\n')
 		if errors.Is(err, io.EOF) {
 			if whole == 0 {
 				return 0, errors.New("it is not a file with results of sim mutate")
 			}
 			return whole, nil
+		} else if errors.Is(err, bufio.ErrBufferFull) {
+			return 0, errLongResult
 		} else if err != nil {
 			return 0, err
 		}

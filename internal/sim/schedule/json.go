@@ -19,6 +19,15 @@ var ErrSchedule = errors.New("unreadable schedule")
 // maxDepth limits the nesting of JSON. A schedule needs four levels.
 const maxDepth = 16
 
+// Read reads the file of a schedule, as Parse does.
+func Read(path string) (Schedule, error) {
+	b, err := input.Schedule.ReadJSON(path, reflect.TypeFor[Schedule]())
+	if err != nil {
+		return Schedule{}, err
+	}
+	return Parse(b)
+}
+
 // Parse reads a schedule strictly. Unknown and repeated fields, wrong
 // types, values out of range and text after the end are errors that name the
 // line and the field. Numbers may be strings with units, such as "10s" and
@@ -29,8 +38,7 @@ func Parse(b []byte) (Schedule, error) {
 		return Schedule{}, fmt.Errorf("%w: %w", ErrSchedule, err)
 	}
 	b = input.JSON(b, reflect.TypeFor[Schedule]())
-	w := walker{text: b, dec: json.NewDecoder(bytes.NewReader(b)), lines: map[string]int{}}
-	w.dec.UseNumber()
+	w := newWalker(b, "")
 	if err := w.value("", reflect.TypeFor[Schedule](), 0); err != nil {
 		return Schedule{}, fmt.Errorf("%w: line %d: %w", ErrSchedule, w.line(), err)
 	}
@@ -43,7 +51,7 @@ func Parse(b []byte) (Schedule, error) {
 	}
 	if err := s.Validate(); err != nil {
 		if at, ok := errors.AsType[*fieldError](err); ok {
-			return Schedule{}, fmt.Errorf("%w: line %d: %w", ErrSchedule, w.lineOf(at.path), at)
+			return Schedule{}, fmt.Errorf("%w: line %d: %w", ErrSchedule, lineOf(b, at.path), at)
 		}
 		return Schedule{}, fmt.Errorf("%w: %w", ErrSchedule, err)
 	}
@@ -51,12 +59,19 @@ func Parse(b []byte) (Schedule, error) {
 }
 
 // walker reads the JSON of a schedule token by token. It compares each value with the Go type of
-// its field, and remembers the line of each field for error messages.
+// its field.
 type walker struct {
-	text  []byte
-	dec   *json.Decoder
-	lines map[string]int // the line of each field, by its path
-	stuck bool           // the text after the last token is not valid JSON
+	text   []byte
+	dec    *json.Decoder
+	wanted string // the path of a field to look for, or ""
+	found  int64  // the offset of that field, or of the innermost object or list that would contain it
+	stuck  bool   // the text after the last token is not valid JSON
+}
+
+func newWalker(text []byte, wanted string) *walker {
+	w := &walker{text: text, dec: json.NewDecoder(bytes.NewReader(text)), wanted: wanted}
+	w.dec.UseNumber()
+	return w
 }
 
 // line returns the line of the last token. If the text after this token is not valid JSON, it
@@ -80,14 +95,10 @@ func (w *walker) lineAt(offset int64) int {
 
 // lineOf returns the line of a field. If the text does not have the field, it returns the line of the
 // innermost object or list that would contain it.
-func (w *walker) lineOf(path string) int {
-	for path != "" {
-		if line, ok := w.lines[path]; ok {
-			return line
-		}
-		path = path[:max(strings.LastIndexAny(path, ".["), 0)]
-	}
-	return 1
+func lineOf(text []byte, path string) int {
+	w := newWalker(text, path)
+	_ = w.value("", reflect.TypeFor[Schedule](), 0) // the first walk has found no error
+	return w.lineAt(w.found)
 }
 
 func (w *walker) token(path string) (json.Token, error) {
@@ -118,7 +129,10 @@ func (w *walker) value(path string, t reflect.Type, depth int) error {
 	if err != nil {
 		return err
 	}
-	w.lines[path] = w.line()
+	rest, inside := strings.CutPrefix(w.wanted, path)
+	if inside && path != "" && (rest == "" || rest[0] == '.' || rest[0] == '[') {
+		w.found = w.dec.InputOffset()
+	}
 	switch token {
 	case json.Delim('{'):
 		return w.object(path, t, depth)
@@ -208,6 +222,9 @@ func (w *walker) array(path string, t reflect.Type, depth int) error {
 		return fmt.Errorf("%sa list is not allowed here", prefix(path))
 	}
 	for i := 0; w.dec.More(); i++ {
+		if i == maxFaults { // no other list may be as long
+			return fmt.Errorf("%sa list may have at most %d entries", prefix(path), maxFaults)
+		}
 		if err := w.value(fmt.Sprintf("%s[%d]", path, i), t.Elem(), depth+1); err != nil {
 			return err
 		}

@@ -19,9 +19,6 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
-// mostKnownBytes limits a file of known failures.
-const mostKnownBytes = 1 << 20
-
 // KnownPath returns the path of the known failures of a cluster file: cluster.known.yaml for cluster.yaml.
 func KnownPath(cluster string) string {
 	extension := filepath.Ext(cluster)
@@ -33,7 +30,7 @@ var KnownFiles = &known.Files{Path: KnownPath, Read: ReadKnown, Add: AddKnown}
 
 // ReadKnown reads a file of known failures. If the file does not exist, the list is nil; otherwise it is not.
 func ReadKnown(path string) (known.List, error) {
-	b, err := readAtMost(path, mostKnownBytes)
+	b, err := input.KnownFailures.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
@@ -70,11 +67,13 @@ func parseKnown(path string, b []byte) (known.List, error) {
 		r.fail(top, `the file must be a list, in which each known failure begins with "- name:"`)
 		return nil, r.err
 	}
+	named := map[string]bool{}
 	for _, n := range top.Content {
 		f := r.knownFailure(target(n))
-		if slices.ContainsFunc(list, func(other known.Failure) bool { return other.Name == f.Name }) {
+		if named[f.Name] {
 			r.fail(n, "two known failures have the name %q; rename one", f.Name)
 		}
+		named[f.Name] = true
 		list = append(list, f)
 	}
 	if r.err != nil {
@@ -208,7 +207,7 @@ func (r *reader) kindsOfFaults(n *yaml.Node) (all [][]string) {
 
 // AddKnown appends failures to a file of known failures, and creates it if necessary. Its comments stay.
 func AddKnown(path string, more known.List) error {
-	b, err := readAtMost(path, mostKnownBytes)
+	b, err := input.KnownFailures.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		b = []byte("# These failures are counted apart, and do not fail a sweep.\n")
 	} else if err != nil {
@@ -234,6 +233,10 @@ func AddKnown(path string, more known.List) error {
 	}
 	if strings.Contains(string(b), "\r\n") {
 		text = strings.ReplaceAll(text, "\n", "\r\n")
+	}
+	if limit := input.KnownFailures; int64(len(text)) > limit.Bytes {
+		return fmt.Errorf("%s: nothing was added, because it would have more than %s, the limit for %s",
+			path, limit.Limit(), limit.What)
 	}
 	return explore.WriteBytes(path, []byte(text))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/input/flags"
 )
 
@@ -20,6 +21,9 @@ func badFlag(c *cobra.Command, err error) error {
 func Unreadable(what, path, remedy string, err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return BadInputf("%s: %s: no such file; %s writes one", what, path, remedy)
+	}
+	if refused, ok := errors.AsType[*input.RefusedError](err); ok {
+		return BadInputf("%s: %w; %s writes a valid file", what, refused, remedy)
 	}
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		return BadInputf("%s: %s: %w", what, path, fmt.Errorf("cannot read the file: %w", failed.Err))

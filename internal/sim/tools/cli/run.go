@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -216,11 +215,7 @@ func (f *runFlags) makeSchedule(c *cobra.Command, r *explore.Registry) (schedule
 // readSchedule reads the file of a schedule. The parameter `what` is the name of the option or command
 // that got the path. It is only used in error messages.
 func readSchedule(c *cobra.Command, r *explore.Registry, what, path string) (s schedule.Schedule, err error) {
-	b, err := os.ReadFile(path)
-	if err == nil {
-		s, err = schedule.Parse(b)
-	}
-	if err != nil {
+	if s, err = schedule.Read(path); err != nil {
 		return s, Unreadable(what, path, "sim run --seed N --schedule-out FILE", err)
 	}
 	if err := adopt(c, r, path, &s); err != nil {

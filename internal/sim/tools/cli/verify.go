@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"runtime"
 	"time"
@@ -147,11 +146,7 @@ func (f *verifyFlags) read(r *explore.Registry, paths []string) (all []savedFail
 
 // readSaved is like readSchedule, but expects that the programs have changed.
 func readSaved(r *explore.Registry, path string) (s schedule.Schedule, err error) {
-	b, err := os.ReadFile(path)
-	if err == nil {
-		s, err = schedule.Parse(b)
-	}
-	if err != nil {
+	if s, err = schedule.Read(path); err != nil {
 		return s, Unreadable("verify", path, "sim keep", err)
 	}
 	if err := needsCluster(r, path, &s); err != nil {

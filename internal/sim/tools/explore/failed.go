@@ -102,9 +102,13 @@ func (r *Report) addKnownRuns(name string, n int) {
 // the reports of older versions stay failed, because only their first violations are known.
 func (r *Report) Judge(list known.List) {
 	r.Result = nil
+	patterns := map[string]*known.Pattern{}
+	for i := range r.Known {
+		patterns[r.Known[i].Name] = &r.Known[i].Pattern
+	}
 	same := map[string]bool{}
 	for _, f := range list {
-		same[f.Name] = slices.ContainsFunc(r.Known, func(old known.Failure) bool { return old.Name == f.Name && reflect.DeepEqual(old.Pattern, f.Pattern) })
+		same[f.Name] = reflect.DeepEqual(patterns[f.Name], &f.Pattern)
 	}
 	changed := slices.DeleteFunc(slices.Clone(list), func(f known.Failure) bool { return same[f.Name] })
 	judge := func(run *known.Run) {

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -28,18 +29,38 @@ func (f *Failure) signature() Signature {
 
 // addKind counts a failure under its signature. The result does not depend on the order of
 // the calls.
-func (r *Report) addKind(f *Failure) {
-	s := f.signature()
+func (r *Report) addKind(f *Failure) { r.countKind(f.signature(), f.Job) }
+
+// groupKinds computes Kinds from the failures. It adds the kinds in their order, so that none has to be moved.
+func (r *Report) groupKinds() {
+	jobs := map[Signature][]Job{}
+	for i := range r.Failures {
+		s := r.Failures[i].signature()
+		jobs[s] = append(jobs[s], r.Failures[i].Job)
+	}
+	r.Kinds = []FailureKind{}
+	for _, s := range slices.SortedFunc(maps.Keys(jobs), compareSignatures) {
+		for _, job := range jobs[s] {
+			r.countKind(s, job)
+		}
+	}
+}
+
+func compareSignatures(a, b Signature) int {
+	return cmp.Or(cmp.Compare(a.Oracle, b.Oracle), cmp.Compare(a.Message, b.Message))
+}
+
+func (r *Report) countKind(s Signature, job Job) {
 	at, found := slices.BinarySearchFunc(r.Kinds, s, func(k FailureKind, s Signature) int {
-		return cmp.Or(cmp.Compare(k.Oracle, s.Oracle), cmp.Compare(k.Message, s.Message))
+		return compareSignatures(k.Signature, s)
 	})
 	if !found {
 		r.Kinds = slices.Insert(r.Kinds, at, FailureKind{Signature: s})
 	}
 	k := &r.Kinds[at]
 	k.Count++
-	place, _ := slices.BinarySearchFunc(k.First, f.Job, r.compareJobs)
-	k.First = slices.Insert(k.First, place, f.Job)
+	place, _ := slices.BinarySearchFunc(k.First, job, r.compareJobs)
+	k.First = slices.Insert(k.First, place, job)
 	k.First = k.First[:min(len(k.First), maxFirst)]
 }
 

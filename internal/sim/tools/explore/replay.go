@@ -20,18 +20,25 @@ type Recorded struct {
 	Build    string // digest of the binary that recorded the trace
 	Events   uint64
 	Hash     Hash
-	file     []byte
+	path     string
+	piped    *bytes.Buffer // the whole trace, if it came from a pipe, which cannot be read again
 }
 
 // OpenTrace reads a trace file to its end, so that a truncated or damaged one is found
 // before anything is run.
 func OpenTrace(path string) (*Recorded, error) {
-	b, err := os.ReadFile(path)
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	t := &Recorded{file: b}
-	r, err := t.reader()
+	defer func() { _ = f.Close() }()
+	t := &Recorded{path: path}
+	var from io.Reader = f
+	if !isRegular(path) {
+		t.piped = new(bytes.Buffer)
+		from = io.TeeReader(f, t.piped)
+	}
+	r, err := sim.NewTraceReader(from)
 	if err != nil {
 		return nil, err
 	}
@@ -52,8 +59,11 @@ func OpenTrace(path string) (*Recorded, error) {
 }
 
 // IsTrace reports whether a file begins like a trace file. The rest of the file may be damaged, and
-// the file may be of another version.
+// the file may be of another version. It leaves a pipe unread, and reports false for it.
 func IsTrace(path string) bool {
+	if !isRegular(path) {
+		return false
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return false
@@ -62,6 +72,11 @@ func IsTrace(path string) bool {
 	var begin [8]byte
 	_, err = io.ReadFull(f, begin[:])
 	return err == nil && sim.IsTrace(begin[:])
+}
+
+func isRegular(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
 }
 
 // header is the data at the beginning of a trace file, before the events.
@@ -89,8 +104,11 @@ func parseHeader(b []byte) (string, schedule.Schedule, error) {
 	return h.Build, s, err
 }
 
-func (t *Recorded) reader() (*sim.TraceReader, error) {
-	return sim.NewTraceReader(bytes.NewReader(t.file))
+func (t *Recorded) open() (io.ReadCloser, error) {
+	if t.piped != nil {
+		return io.NopCloser(bytes.NewReader(t.piped.Bytes())), nil
+	}
+	return os.Open(t.path)
 }
 
 // Divergence is the first event in which a replay differs from its recording.
@@ -119,7 +137,12 @@ func (r *Registry) differs(d *Divergence) string {
 // After a divergence, the run is ended in the middle of an event. The coroutines of the simulated nodes
 // (see env.Task) then stay forever, and no other simulation may run in this process.
 func (r *Registry) Replay(t *Recorded) (*Outcome, *Divergence, error) {
-	reader, err := t.reader()
+	file, err := t.open()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = file.Close() }()
+	reader, err := sim.NewTraceReader(file)
 	if err != nil {
 		return nil, nil, err
 	}

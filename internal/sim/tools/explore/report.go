@@ -295,6 +295,15 @@ func (r *Report) Write(w io.Writer) error {
 	return err
 }
 
+// ReadReport reads the file of a report, as ParseReport does.
+func ReadReport(path string) (*Report, error) {
+	b, err := input.Report.ReadJSON(path, reflect.TypeFor[Report]())
+	if err != nil {
+		return nil, err
+	}
+	return ParseReport(b)
+}
+
 // ParseReport reads and checks a report that Write wrote.
 func ParseReport(b []byte) (*Report, error) {
 	r := newReport("", 0, 0, Shard{}, nil)
@@ -305,13 +314,13 @@ func ParseReport(b []byte) (*Report, error) {
 	if err := d.Decode(r); err != nil {
 		return nil, fmt.Errorf("%w: byte %d: %w", ErrReport, d.InputOffset(), input.Unfit(b, err))
 	}
+	if len(bytes.TrimSpace(b[d.InputOffset():])) > 0 {
+		return nil, fmt.Errorf("%w: byte %d: text follows its end", ErrReport, d.InputOffset())
+	}
 	if err := r.check(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrReport, err)
 	}
-	r.Kinds = []FailureKind{} // Kinds is not read from the file, but computed from the failures
-	for i := range r.Failures {
-		r.addKind(&r.Failures[i])
-	}
+	r.groupKinds() // Kinds is not read from the file
 	r.rateCauses() // the reports of older versions have no severities
 	return r, nil
 }
