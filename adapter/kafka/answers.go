@@ -22,6 +22,7 @@ import (
 type answer struct {
 	key      int16 // API key of the request
 	ready    bool
+	revoked  bool            // the login had ended, so the connection is closed in place of an answer
 	response *kafka.Response // nil if the request gets no response
 	records  int             // size of the records in the response
 	claim    *memory.Claim   // counts the records in Listener.answers
@@ -137,8 +138,8 @@ func (c *connection) write() {
 		err := c.send(pieces, ready[0].claim)
 		if last := ready[sent-1].response; err == nil && last != nil && last.Close {
 			err = errRefused
-			if last.Elsewhere {
-				err = errEnded // the cause is a broken link between nodes, and no mistake of the client
+			if last.Elsewhere || ready[sent-1].revoked {
+				err = errEnded // the cause is a broken link between nodes or an operator, and no mistake of the client
 			}
 		}
 		if err != nil {

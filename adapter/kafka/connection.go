@@ -196,7 +196,14 @@ func (c *connection) submit(request *kafka.Request, held *share, received time.T
 		held.body.AwaitClient(a.endWait)
 		held.fields.AwaitClient(a.endWait)
 	}
+	grant := c.session.grant
 	if !c.owe(a) || !s.loop.Submit(func() {
+		if s.revoked(grant) {
+			held.release()
+			a.revoked = true
+			c.answered(a, &kafka.Response{Close: true})
+			return
+		}
 		if waitsForMembers(request.Key) {
 			held.release() // otherwise there might be no room for the requests of the other members
 		}

@@ -82,6 +82,7 @@ func (c *Config) setDefaults() {
 type Listener struct {
 	cfg      Config
 	loop     *osenv.Loop
+	node     kafka.Node    // its methods must only be called on the event loop
 	server   *kafka.Server // its methods must only be called on the event loop
 	counters *counters
 	dropped  dropping.Counters
@@ -112,6 +113,7 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 		cfg: cfg, loop: loop, counters: newCounters(), refusals: secure.NewRefusals(cfg.Log), closing: make(chan struct{}), requests: cfg.Requests, fields: memory.NewBudget(cfg.Requests.Use().Limit), answers: cfg.Answers,
 		openers: make(chan *record.Opener, runtime.GOMAXPROCS(0)), open: map[*connection]struct{}{},
 	}
+	s.node = node
 	s.server = kafka.NewServer(counted(node, s.counters))
 	s.server.Guide, _ = node.(kafka.Guide)
 	s.server.CanonicalHost = login.Host

@@ -25,7 +25,7 @@ type Login struct {
 	// Clients that log in can use all nodes during this time.
 	Optional bool
 	// Lifetime is how long a login is valid (Kafka's connections.max.reauth.ms). Clients then log in
-	// again on the same connection. 0 means that a login is valid as long as its connection.
+	// again on the same connection. 0 means no limit. A login also ends with the password that it has used.
 	Lifetime time.Duration
 }
 
@@ -50,6 +50,7 @@ type session struct {
 	principal  string         // "" until the client has logged in
 	former     string         // see access.Who
 	byPassword bool           // the client has logged in with a password, and not by its certificate
+	grant      login.Grant    // zero unless byPassword is set and the node demands logins
 	expires    time.Time      // zero if the login does not expire
 	attempt    *login.Attempt // nil if no login is in progress
 	raw        bool           // the next messages of the login come without the header of a request
@@ -90,6 +91,16 @@ func (c *connection) admits(key int16, size int) error {
 		return errors.New("the client has not logged in again in time")
 	}
 	return nil
+}
+
+// revoked reports whether a login has ended, because its user was removed or has another password. It must be
+// called on the event loop.
+func (s *Listener) revoked(g login.Grant) bool {
+	if g == (login.Grant{}) {
+		return false
+	}
+	state := s.node.Cluster()
+	return state != nil && g.Revoked(state.Users())
 }
 
 // logIn answers a request that belongs to a login.
@@ -165,6 +176,9 @@ func (c *connection) step(message []byte) (answer []byte, err error) {
 	principal := access.UserPrefix + s.attempt.User
 	if s.byPassword && s.principal != principal {
 		return nil, errors.New("the client has logged in again as another user")
+	}
+	if c.listener.cfg.demandsLogin() {
+		s.grant = s.attempt.Grant
 	}
 	s.principal, s.former, s.byPassword, s.attempt, s.raw = principal, "", true, nil, false
 	if lifetime := c.listener.cfg.Login.Lifetime; lifetime > 0 {

@@ -59,31 +59,31 @@ func New(users Users) *Checker {
 	return c
 }
 
-// Check returns nil if the password is that of the user. Otherwise the error matches ErrRefused or
+// Check returns a Grant if the password is that of the user. Otherwise the error matches ErrRefused or
 // ErrUnavailable, or is that of ctx.
-func (c *Checker) Check(ctx context.Context, user, password string) error {
+func (c *Checker) Check(ctx context.Context, user, password string) (Grant, error) {
 	password = Normal(password)
 	users, err := c.users(ctx, false)
 	if err != nil {
-		return err
+		return Grant{}, err
 	}
 	credential := strongest(users, user)
 	if c.remembers(user, password, credential) {
-		return nil
+		return Grant{users.Stored(user), credential}, nil
 	}
 	right, err := c.verify(ctx, user, password, users)
-	if right || err != nil {
-		return err
-	}
-	if users, err = c.users(ctx, true); err != nil {
-		return err
-	}
-	if strongest(users, user) != credential {
-		if right, err = c.verify(ctx, user, password, users); right || err != nil {
-			return err
+	if !right && err == nil {
+		if users, err = c.users(ctx, true); err == nil && strongest(users, user) != credential {
+			right, err = c.verify(ctx, user, password, users)
 		}
 	}
-	return c.refuse(ctx)
+	switch {
+	case err != nil:
+		return Grant{}, err
+	case !right:
+		return Grant{}, c.refuse(ctx)
+	}
+	return Grant{users.Stored(user), strongest(users, user)}, nil
 }
 
 // Current returns an error if the node does not know the access rules yet. It is called for clients

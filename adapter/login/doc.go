@@ -13,4 +13,6 @@
 //     send it with each request. The node keeps only an HMAC of the password, in memory.
 //   - A new user or a new password works immediately, at every node: before a node refuses a login,
 //     it asks the controller for the current list of users.
+//   - A login ends when its user is removed or gets another password: connections keep their Grant,
+//     and a node asks it before each request.
 package login

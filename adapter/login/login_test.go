@@ -148,7 +148,7 @@ func TestChangedPassword(t *testing.T) {
 	})
 	check := func(password string, want error) {
 		t.Helper()
-		if err := c.Check(t.Context(), "u", password); !errors.Is(err, want) {
+		if _, err := c.Check(t.Context(), "u", password); !errors.Is(err, want) {
 			t.Errorf("%s: %v, want %v", password, err, want)
 		}
 	}

@@ -33,6 +33,8 @@ type Attempt struct {
 	// user.
 	User string
 	Done bool
+	// Grant counts only once Done is set.
+	Grant Grant
 }
 
 // Begin returns a new attempt, or nil if there is no such mechanism.
@@ -64,7 +66,8 @@ func (a *Attempt) plain(ctx context.Context, message []byte) error {
 		return a.checker.refuse(ctx)
 	}
 	a.User = varints.UTF8(string(parts[1]))
-	err := a.checker.Check(ctx, a.User, string(parts[2]))
+	grant, err := a.checker.Check(ctx, a.User, string(parts[2]))
+	a.Grant = grant
 	a.Done = err == nil
 	return err
 }
@@ -82,6 +85,7 @@ func (a *Attempt) first(ctx context.Context, message []byte) ([]byte, error) {
 	a.exchange, a.User = x, varints.UTF8(x.user)
 	if a.known = find(users, a.User, a.mechanism); a.known != nil {
 		a.credential = *a.known
+		a.Grant = Grant{users.Stored(a.User), a.known}
 	} else {
 		a.credential = users.Decoy(a.User, a.mechanism)
 	}

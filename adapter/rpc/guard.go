@@ -47,6 +47,14 @@ func callerOf(ctx context.Context) *access.Caller {
 	return c
 }
 
+type grantKey struct{}
+
+// grantOf returns the login of a request's sender. It is zero if the sender has sent no password.
+func grantOf(ctx context.Context) login.Grant {
+	g, _ := ctx.Value(grantKey{}).(login.Grant)
+	return g
+}
+
 // admit checks who sends a request. It returns a context that contains the sender. The function
 // callerOf gets the sender from that context.
 func (g *Guard) admit(ctx context.Context, method string) (context.Context, error) {
@@ -75,7 +83,8 @@ func (g *Guard) admit(ctx context.Context, method string) (context.Context, erro
 		return nil, status.Error(codes.Unauthenticated, "this cluster demands a login")
 	}
 	user := varints.UTF8(l.User)
-	switch err := g.Checker.Check(ctx, user, l.Password); {
+	grant, err := g.Checker.Check(ctx, user, l.Password)
+	switch {
 	case errors.Is(err, login.ErrRefused):
 		if g.Refused != nil {
 			g.Refused(l.User)
@@ -86,7 +95,7 @@ func (g *Guard) admit(ctx context.Context, method string) (context.Context, erro
 	case err != nil:
 		return nil, status.FromContextError(err).Err()
 	}
-	return g.callAs(ctx, user, user), nil
+	return g.callAs(context.WithValue(ctx, grantKey{}, grant), user, user), nil
 }
 
 // callAs returns a context that names the user who sends a request. The parameter `former` is the name

@@ -5,8 +5,10 @@ import (
 	"sync"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/lockstep-log/lockstep/adapter/login"
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/internal/memory"
@@ -14,11 +16,17 @@ import (
 
 type producing = grpc.BidiStreamingServer[clientpb.ProduceRequest, clientpb.ProduceResponse]
 
+// errRevoked ends a stream whose login has ended. Its code is not Unauthenticated, because earlier requests of the
+// stream may still be executed.
+var errRevoked = status.Error(codes.Unavailable, "the user was removed or has another password")
+
 // ProduceMany implements clientpb.ClientServer. One goroutine reads the requests and passes them to
 // the node, so that they keep their order. Another one sends the answers.
 func (s *ClientService) ProduceMany(stream producing) error {
 	p := &produced{service: s, ctx: stream.Context(), from: senderOf(stream.Context()), node: s.as(stream.Context()), wake: make(chan struct{}, 1), owed: make(chan struct{}, maxStreams)}
+	p.grant = grantOf(stream.Context())
 	ctx, cancel := context.WithCancel(stream.Context())
+	p.revoked = make(chan struct{}, 1)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -29,6 +37,8 @@ func (s *ClientService) ProduceMany(stream producing) error {
 	var err error
 	select {
 	case err = <-result:
+	case <-p.revoked:
+		err = errRevoked
 	case <-s.loop.Done():
 		err = errGone
 	}
@@ -43,6 +53,8 @@ type produced struct {
 	ctx     context.Context // that of the stream
 	from    sender
 	node    Node
+	grant   login.Grant
+	revoked chan struct{} // contains a token once a request has found that the login has ended
 	wake    chan struct{} // contains a token if answers wait to be sent
 	owed    chan struct{} // contains a token for each request whose answer is not sent yet; while it is full, no request is read
 
@@ -80,10 +92,28 @@ func (p *produced) take(ctx context.Context, stream producing) error {
 
 // ask passes a request to the node. It must be called on the event loop.
 func (p *produced) ask(r *clientpb.ProduceRequest, request *engine.ProduceRequest, claim *memory.Claim) {
+	if p.loginHasEnded() {
+		claim.Release()
+		select {
+		case p.revoked <- struct{}{}:
+		default:
+		}
+		return
+	}
 	p.service.produce(p.ctx, &p.from, p.node, request, func(a engine.ProduceResponse) {
 		claim.Release()
 		p.done(r, a)
 	})
+}
+
+// loginHasEnded reports whether the user was removed or has got another password since the stream began. It must be
+// called on the event loop.
+func (p *produced) loginHasEnded() bool {
+	if p.grant == (login.Grant{}) {
+		return false
+	}
+	state := p.node.Cluster()
+	return state != nil && p.grant.Revoked(state.Users())
 }
 
 // done queues an answer.
