@@ -107,7 +107,12 @@ func (n *Node) logFixedKeys() {
 			}
 		}
 		compare("tuning.segmentBytes", cfg.Log.SegmentBytes, log.Settings().SegmentBytes)
-		compare("topics.retentionBytes", p.RetentionBytes, log.Settings().RetentionBytes)
-		compare("topics.retention", p.RetentionMs, log.Settings().RetentionMs)
+		compareRetention := func(key string, configured, stored int64) {
+			if configured != 0 && (stored == 0 || configured < stored) { // a longer retention applies
+				compare(key, configured, stored)
+			}
+		}
+		compareRetention("topics.retentionBytes", p.RetentionBytes, log.Settings().RetentionBytes)
+		compareRetention("topics.retention", p.RetentionMs, log.Settings().RetentionMs)
 	}
 }

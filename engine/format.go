@@ -180,6 +180,7 @@ func placed(cfg *Config, p *Partition, log wal.Config) wal.Config {
 			log.Genesis.MaxBatchBytes = mostBatchBytes
 		}
 	}
+	log.RetainsGenesis = !cfg.Topology.managed()
 	return log
 }
 

@@ -18,6 +18,9 @@ type Config struct {
 	Dir string
 	// Genesis are the settings that Format writes. Open ignores them.
 	Genesis Settings
+	// RetainsGenesis makes TrimPoint also keep what the retention in Genesis keeps. It is for logs whose
+	// settings no command changes, so that an operator can still raise their retention.
+	RetainsGenesis bool
 	// TailBytes is how many bytes at the end of the log are kept in memory for readers. 0 means
 	// DefaultTailBytes. A single batch may exceed this limit.
 	TailBytes int

@@ -28,7 +28,7 @@ func (l *Log) TrimPoint(nowMs int64) (offset int64, why string) {
 	if j := l.planned; j != nil && j.phase != jobFailed && l.env.Clock.Monotonic() < j.trimsAt {
 		return l.state.start, "" // a trim would cancel the compaction
 	}
-	set := &l.state.settings
+	set := l.retained()
 	tooOld := func(youngestMs int64) bool { return set.RetentionMs > 0 && youngestMs < nowMs-set.RetentionMs }
 	// The loop goes from the newest segment to the oldest. The log must begin with the oldest
 	// segment that is still needed, even if newer segments have expired.
@@ -68,6 +68,24 @@ func (l *Log) TrimPoint(nowMs int64) (offset int64, why string) {
 		return l.state.start, ""
 	}
 	return offset, why
+}
+
+// retained returns the settings with the retention that is in force.
+func (l *Log) retained() Settings {
+	set := l.state.settings
+	if l.cfg.RetainsGenesis {
+		set.RetentionBytes = longer(set.RetentionBytes, l.cfg.Genesis.RetentionBytes)
+		set.RetentionMs = longer(set.RetentionMs, l.cfg.Genesis.RetentionMs)
+	}
+	return set
+}
+
+// longer returns the limit of retention that keeps more. 0 keeps everything.
+func longer(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return 0
+	}
+	return max(a, b)
 }
 
 // dated reports whether the largest timestamp of the segment is known. It can be unknown because
