@@ -34,9 +34,13 @@ type Config struct {
 	// Listen is the address at which the node listens, if it differs from the one that the others use.
 	Listen string
 
-	// Admin is an address at which the node serves its metrics and a page with its state over HTTP.
+	// Admin is an address at which the node serves its metrics, its probes and a console over HTTP.
 	// Default: none.
 	Admin string
+
+	// OpenConsole shows the console and /status, which have no login, to everybody who reaches Admin.
+	// Default: they answer only at a loopback address, unless TrustNetwork is set.
+	OpenConsole bool
 
 	// Partitions is how many states there are. The key of a request selects one of them. Each has its own
 	// leader, so several of them use more processors and disks. The number is fixed when the cluster is
@@ -57,8 +61,14 @@ type Config struct {
 	// "adapter partition choose". Set it on all nodes or on none. Default: the state goes on.
 	StopOnDifference bool
 
-	// TLS encrypts the connections between the nodes. Default: they are not encrypted.
+	// TLS encrypts the connections between the nodes, and admits only nodes and administrators that have a
+	// certificate of its authority. A node that other machines can reach needs either TLS or TrustNetwork.
+	// Default: connections are not encrypted.
 	TLS adapter.TLSConfig
+
+	// TrustNetwork lets everybody who reaches the node's port read the states and administer the cluster. Together
+	// with TLS, administrators then need a certificate only if TLS.ClientCertAuth is set.
+	TrustNetwork bool
 
 	// Tuning changes limits and timeouts. Most programs do not need it.
 	Tuning adapter.TuningConfig
@@ -90,6 +100,12 @@ func (c *Config) adapter() (a adapter.Config, err error) {
 	a = adapter.Config{
 		Cluster: 1, Node: uint64(max(c.Node, 0)), Data: filepath.Join(c.Dir, replicated.DataDir), Listen: c.Listen, Admin: c.Admin, Log: "info",
 		TLS: c.TLS, Tuning: c.Tuning, StateVersion: uint64(c.Version), StateTopic: replicated.Topic,
+	}
+	a.OpenConsole = c.OpenConsole
+	if c.TrustNetwork {
+		a.Security.Authentication = "none"
+	} else if c.TLS.Certificate != "" && c.TLS.Authority != "" {
+		a.TLS.ClientCertAuth = true // there are no logins, so nothing else protects the port
 	}
 	switch {
 	case len(c.Nodes) == 0:

@@ -49,6 +49,6 @@
 // large state should have the method Snapshot (see [State]). A command has at most 1 MiB, unless you change
 // Config.Tuning.MaxBatchBytes.
 //
-// The ports of the nodes are only for the nodes and for administrators. Protect them with a firewall, or with
-// Config.TLS and its option ClientCertAuth.
+// The ports of the nodes are only for the nodes and for administrators. A node that other machines can reach
+// starts only with Config.TLS, which demands a certificate from both, or with Config.TrustNetwork.
 package lockstep

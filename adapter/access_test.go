@@ -369,35 +369,3 @@ func TestSessionsEnd(t *testing.T) {
 		t.Errorf("the new password: %v", err)
 	}
 }
-
-// TestOpenKafkaMustBeWanted checks that a node serves Kafka clients of other machines without a login
-// only if its configuration says so.
-func TestOpenKafkaMustBeWanted(t *testing.T) {
-	all := managed(t, 1)
-	c := all[0]
-	for _, test := range []struct {
-		kafka, authentication string
-		valid                 bool
-	}{
-		{"127.0.0.1:9092", "", true},
-		{"[::1]:9092", "", true},
-		{"localhost:9092", "", true},
-		{"192.0.2.7:9092", "", false},
-		{"0.0.0.0:9092", "", false},
-		{":9092", "", false},
-		{"log1.example.com:9092", "", false},
-		{"192.0.2.7:9092", "none", true},
-		{"192.0.2.7:9092", "None", true},
-		{"192.0.2.7:9092", "off", false},
-		{"192.0.2.7:9092", "required", true},
-	} {
-		c.Kafka, c.KafkaAdvertised, c.Security = test.kafka, "192.0.2.7:9092", adapter.SecurityConfig{Authentication: test.authentication, SuperUsers: []string{"a"}}
-		if err := c.Validate(); (err == nil) != test.valid {
-			t.Errorf("kafka %s with authentication %q: %v", test.kafka, test.authentication, err)
-		}
-	}
-	c.Kafka, c.KafkaAdvertised, c.Listen, c.Security = "", "", "0.0.0.0:9101", adapter.SecurityConfig{}
-	if err := c.Validate(); err != nil {
-		t.Errorf("a configuration of the first release: %v", err)
-	}
-}

@@ -29,7 +29,7 @@ func (a *waitingAdmin) say(c *Config, log *slog.Logger, why string) {
 	}
 	answer := func(w http.ResponseWriter, _ *http.Request) { answerProbe(w, *a.why.Load()) }
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /", c.guardNames(l.Addr(), answer))
+	mux.HandleFunc("GET /", c.guardConsole(l.Addr(), answer))
 	for _, path := range []string{"/healthz", "/readyz", "/metrics"} {
 		mux.HandleFunc("GET "+path, answer)
 	}

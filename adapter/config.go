@@ -33,8 +33,14 @@ type Config struct {
 	Listen string `yaml:"listen,omitempty"`
 
 	// Admin is the address (host:port) at which the node serves /healthz, /readyz, /metrics,
-	// /status and a page with the cluster's state over HTTP. Default: none, they are not served.
+	// /status and a page with the cluster's state over HTTP. For the last two, other machines need
+	// openConsole. Default: none, they are not served.
 	Admin string `yaml:"admin,omitempty"`
+
+	// OpenConsole shows the console and /status to everybody who reaches the address in `admin`. They
+	// have no login, and show topics, users and hosts. A node that lets everybody in (see
+	// security.authentication) always shows them. Default: false, they answer only at a loopback address.
+	OpenConsole bool `yaml:"openConsole,omitempty"`
 
 	// AdminNames are further host names under which browsers may open the console and /status, such
 	// as that of a proxy. Other names are refused if `admin` is a loopback address, or if this list is

@@ -100,7 +100,7 @@ func (c *Config) Validate() error {
 	if err := c.checkListeners(); err != nil {
 		return err
 	}
-	if err := c.checkOpenKafka(); err != nil {
+	if err := c.checkExposure(); err != nil {
 		return err
 	}
 	if _, err := c.logLevel(); err != nil {

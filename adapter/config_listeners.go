@@ -73,6 +73,8 @@ type listener struct {
 	key                string // how messages name it
 	listen, advertised string
 	authentication     string // empty if neither the listener nor the node has a value
+	choosesNone        bool   // the listener itself has the value "none"
+	choosesMode        bool   // the listener or the node has the key tls.clients
 	connections        int
 	tls                TLSConfig
 }
@@ -94,11 +96,17 @@ func (c *Config) listener(l *KafkaListenerConfig) listener {
 	if name == kafka.DefaultListener {
 		name = ""
 	}
-	return listener{
+	all := listener{
 		name: name, key: "kafkaListeners: " + l.Name, listen: l.Listen, advertised: cmp.Or(l.Advertised, l.Listen),
 		authentication: strings.ToLower(cmp.Or(l.Authentication, c.Security.Authentication)),
 		connections:    l.MaxConnections, tls: l.TLS.over(c.TLS),
+		choosesNone: strings.EqualFold(l.Authentication, loginNone),
+		choosesMode: cmp.Or(l.TLS.Clients, c.TLS.Clients) != "",
 	}
+	if l.TLS.ClientCertAuth == nil && !all.choosesNone && all.tls.Authority != "" && c.impliesCertificates(l.Listen) {
+		all.tls.ClientCertAuth = true
+	}
+	return all
 }
 
 // over returns the node's settings, with those replaced that the listener sets.

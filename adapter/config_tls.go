@@ -36,7 +36,8 @@ type TLSConfig struct {
 	Peers secure.Mode `yaml:"peers,omitempty"`
 
 	// ClientCertAuth requires each client that uses TLS to show a certificate signed by an
-	// authority in the file `authority`. Default: false, a client may show one.
+	// authority in the file `authority`. Without the key security.authentication, a port that other
+	// machines can reach always requires that. Default: false, a client may show one.
 	ClientCertAuth bool `yaml:"clientCertAuth,omitempty"`
 }
 

@@ -137,10 +137,6 @@ func TestAnExceptionFromSecurityIsNeverSilent(t *testing.T) {
 	for want, change := range map[string]func(all []adapter.Config){
 		"User:ANONYMOUS or User:*":  func([]adapter.Config) {},
 		"ANONYMOUS is a super user": func(all []adapter.Config) { all[0].Security.SuperUsers = []string{"admin", "ANONYMOUS"} },
-		"needs no client certificate": func(all []adapter.Config) {
-			certified(t, all)
-			all[0].Security, all[0].TLS.ClientCertAuth = adapter.SecurityConfig{}, true
-		},
 	} {
 		all := secured(t, 1)
 		change(all)

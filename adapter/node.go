@@ -103,7 +103,7 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.tls, err = c.TLS.open(log); err != nil {
+	if n.tls, err = c.ownTLS().open(log); err != nil {
 		return nil, err
 	}
 	if err := n.readListeners(); err != nil {
@@ -137,8 +137,11 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 // ports are the listeners of a node. The port for Kafka clients is opened later (see updateKafka).
 type ports struct{ node, admin net.Listener } // admin is nil if it is not configured
 
-// open opens the ports, or none if one of them is in use. This includes the port for Kafka clients.
+// open opens the ports, or none if one of them is in use or unprotected. This includes the port for Kafka clients.
 func (p *ports) open(c *Config) (err error) {
+	if err := c.checkExposure(); err != nil {
+		return err // a program may not have validated its Config
+	}
 	for _, one := range []struct {
 		key, address string
 		to           *net.Listener

@@ -15,11 +15,17 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/lockstep-log/lockstep/adapter/login"
+	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/access"
+	"github.com/lockstep-log/lockstep/input"
 )
 
 // Login has the name and the password of a user.
-type Login struct{ User, Password string }
+type Login struct {
+	User, Password string
+	// Unencrypted allows sending the password to another machine without TLS.
+	Unencrypted bool
+}
 
 // String returns the name of the user. It does not contain the password.
 func (l Login) String() string { return l.User }
@@ -35,12 +41,16 @@ const (
 	nodeScheme  = "Node "
 )
 
-type authorizationKey struct{}
+type (
+	authorizationKey struct{}
+	unencryptedKey   struct{} // its value is Login.Unencrypted
+)
 
 // WithLogin returns a context with which requests are sent in the name of a user. Conns that are made
 // with this context also send their requests in the name of this user. The name may have Kafka's prefix
 // "User:".
 func WithLogin(ctx context.Context, l Login) context.Context {
+	ctx = context.WithValue(ctx, unencryptedKey{}, l.Unencrypted)
 	return context.WithValue(ctx, authorizationKey{}, basicScheme+base64.StdEncoding.EncodeToString([]byte(access.UserName(l.User)+":"+l.Password)))
 }
 
@@ -90,20 +100,39 @@ func Answers(err error) bool {
 	return errors.Is(err, ErrTLS) || s.Code() == codes.Unauthenticated || s.Code() == codes.Unavailable && s.Message() == login.ErrUnavailable.Error()
 }
 
-// authorize adds the authorization header from WithLogin or WithNodeSecret to a request.
-func authorize(ctx context.Context) context.Context {
-	if header, ok := ctx.Value(authorizationKey{}).(string); ok {
-		return metadata.AppendToOutgoingContext(ctx, authorization, header)
+const passwordInTheClear = "the password was not sent, because it would travel to another machine in the clear; " +
+	"use TLS (--tls-ca FILE), or allow that with --tls=false (in Go: Login.Unencrypted)"
+
+// authorize adds the authorization header from WithLogin or WithNodeSecret to a request over c. It returns an error if
+// a password would reach another machine without TLS, unless Login.Unencrypted allows that.
+func authorize(ctx context.Context, c *grpc.ClientConn) (context.Context, error) {
+	header, ok := ctx.Value(authorizationKey{}).(string)
+	if !ok {
+		return ctx, nil
 	}
-	return ctx
+	if strings.HasPrefix(header, basicScheme) && !secure.FromContext(ctx).Encrypts() {
+		allowed, _ := ctx.Value(unencryptedKey{}).(bool)
+		if !allowed && !input.Loopback(strings.TrimPrefix(c.Target(), "passthrough:///")) {
+			return nil, status.Error(codes.Unauthenticated, passwordInTheClear)
+		}
+	}
+	return metadata.AppendToOutgoingContext(ctx, authorization, header), nil
 }
 
 // authorizeCall is a gRPC interceptor. It adds the authorization header to each call.
 func authorizeCall(ctx context.Context, method string, r, a any, c *grpc.ClientConn, next grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-	return next(authorize(ctx), method, r, a, c, opts...)
+	ctx, err := authorize(ctx, c)
+	if err != nil {
+		return err
+	}
+	return next(ctx, method, r, a, c, opts...)
 }
 
 // authorizeStream is a gRPC interceptor. It adds the authorization header to each stream.
 func authorizeStream(ctx context.Context, d *grpc.StreamDesc, c *grpc.ClientConn, method string, next grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-	return next(authorize(ctx), d, c, method, opts...)
+	ctx, err := authorize(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return next(ctx, d, c, method, opts...)
 }

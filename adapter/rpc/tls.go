@@ -204,6 +204,9 @@ func explainTLS(err error) error {
 	if strings.Contains(text, secure.ErrNeedsTLS.Error()) {
 		return &tlsError{secure.ErrNeedsTLS.Error(), err}
 	}
+	if text == passwordInTheClear {
+		return &tlsError{text, err}
+	}
 	if _, cause, failed := strings.Cut(text, "authentication handshake failed: "); failed && !strings.Contains(cause, "context ") {
 		return &tlsError{strings.TrimSuffix(cause, `"`), err}
 	}

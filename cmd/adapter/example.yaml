@@ -22,9 +22,15 @@ data: node-1
 #listen: 127.0.0.1:9101
 
 # The address (host:port) at which the node serves /healthz, /readyz, /metrics, /status and a page
-# with the cluster's state over HTTP.
+# with the cluster's state over HTTP. For the last two, other machines need openConsole.
 # Default: none, they are not served.
 #admin: 127.0.0.1:9201
+
+# Shows the console and /status to everybody who reaches the address in admin. They have no login,
+# and show topics, users and hosts. A node that lets everybody in (see security.authentication)
+# always shows them.
+# Default: false, they answer only at a loopback address.
+#openConsole: false
 
 # Further host names under which browsers may open the console and /status, such as that of a proxy.
 # Other names are refused if admin is a loopback address, or if this list is not empty. IP addresses
@@ -128,7 +134,8 @@ tls:
   #peers: require
 
   # Requires each client that uses TLS to show a certificate signed by an authority in the file
-  # authority.
+  # authority. Without the key security.authentication, a port that other machines can reach always
+  # requires that.
   # Default: false, a client may show one.
   #clientCertAuth: false
 

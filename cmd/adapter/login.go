@@ -57,7 +57,8 @@ func logIn(cmd *cobra.Command) error {
 	if err != nil {
 		return usage{err}
 	}
-	cmd.SetContext(adapter.WithLogin(cmd.Context(), adapter.Login{User: name, Password: password}))
+	l := adapter.Login{User: name, Password: password, Unencrypted: declinesTLS(cmd)}
+	cmd.SetContext(adapter.WithLogin(cmd.Context(), l))
 	return nil
 }
 

@@ -61,7 +61,8 @@ func TestInvalidUsageIsOneLineAndExitCode2(t *testing.T) {
 		t.Fatal(err)
 	}
 	wild := filepath.Join(dir, "wild.yaml")
-	if err := os.WriteFile(wild, []byte("cluster: 1\nnode: 1\ndata: none\nnodes: [{id: 1, address: 0.0.0.0:9101}]\n"), 0o600); err != nil {
+	const open = "cluster: 1\nnode: 1\ndata: none\nsecurity: {authentication: none}\n"
+	if err := os.WriteFile(wild, []byte(open+"nodes: [{id: 1, address: 0.0.0.0:9101}]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	racks := filepath.Join(dir, "racks.yaml")

@@ -200,7 +200,10 @@ func (n *newNode) config(ctx context.Context, a *administration, s *metadata.Sta
 		}
 	}
 	c.Nodes = append(c.Nodes, adapter.NodeConfig{ID: uint64(id), Address: address, Rack: n.rack})
-	return c, c.Validate()
+	// The user copies the section security from another node, and the new node does not start unprotected until then.
+	completed := c
+	completed.Security.Authentication = "none"
+	return c, completed.Validate()
 }
 
 // create creates the file for --write. This happens before the cluster is changed, so the cluster

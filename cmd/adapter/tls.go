@@ -20,7 +20,8 @@ func tlsFlags(cmd *cobra.Command) {
 	var on bool
 	var files adapter.ClientTLS
 	f := cmd.Flags()
-	f.BoolVar(&on, "tls", false, "connect with TLS; the other --tls flags imply it (or "+tlsVariable+"=true)")
+	f.BoolVar(&on, "tls", false, "connect with TLS; the other --tls flags imply it (or "+tlsVariable+"=true); "+
+		"--tls=false lets a password travel in the clear")
 	f.StringVar(&files.Authority, "tls-ca", "", "PEM `file` with the certificates of the authorities to trust (or "+tlsVariable+"_CA; default: those that the system trusts)")
 	f.StringVar(&files.Certificate, "tls-cert", "", "PEM `file` with the certificate of this client, if the cluster requires one (or "+tlsVariable+"_CERT)")
 	f.StringVar(&files.Key, "tls-key", "", "PEM `file` with the private key of that certificate (or "+tlsVariable+"_KEY)")
@@ -40,6 +41,16 @@ func tlsFlags(cmd *cobra.Command) {
 		}
 		return err
 	}
+}
+
+// declinesTLS reports whether the user has explicitly switched TLS off, with the flag or with its variable.
+func declinesTLS(cmd *cobra.Command) bool {
+	value := os.Getenv(tlsVariable)
+	if f := cmd.Flag("tls"); f.Changed {
+		value = f.Value.String()
+	}
+	on, err := strconv.ParseBool(value)
+	return err == nil && !on
 }
 
 // tlsVariables reads the environment variables that stand for the --tls flags. A flag on the command

@@ -143,7 +143,7 @@ func as(ctx context.Context, user, password string) context.Context {
 		ctx = must(adapter.WithTLS(ctx, adapter.ClientTLS{Authority: files.Authority}))
 	}
 	if useLogin {
-		ctx = adapter.WithLogin(ctx, adapter.Login{User: user, Password: password})
+		ctx = adapter.WithLogin(ctx, adapter.Login{User: user, Password: password, Unencrypted: !useTLS})
 	}
 	return ctx
 }

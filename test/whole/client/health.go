@@ -25,6 +25,11 @@ func get(ctx context.Context, address, path string) error {
 	if err != nil || answer.StatusCode == http.StatusOK {
 		return err
 	}
+	// With logins, the console is closed to other machines. The previous release does not know the key that opens it.
+	isConsole := slices.Contains([]string{"/", "/overview", "/status"}, path)
+	if useLogin && isConsole && answer.StatusCode == http.StatusForbidden {
+		return nil
+	}
 	expect.Always(answer.StatusCode == http.StatusServiceUnavailable, "monitoring answers with 200 or 503", path, answer.Status, string(text))
 	return fmt.Errorf("%s%s: %s", address, path, text)
 }

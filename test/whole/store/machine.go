@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"log"
 	"net/http"
 	"net/http/httputil"
@@ -39,6 +40,10 @@ func init() {
 		own := config.Nodes[number-1] // a node cannot listen at the address of another machine
 		config.Nodes = strings.Split(os.Args[3], ",")
 		config.Nodes[number-1] = own
+	}
+	// This file is also built with the previous release, which lacks the field.
+	if err := json.Unmarshal([]byte(`{"TrustNetwork": true}`), &config); err != nil {
+		log.Fatal(err)
 	}
 	// Runs with larger files and more heartbeats take much longer.
 	config.Tuning.MaxBatchBytes, config.Tuning.JournalFileBytes, config.Tuning.CheckpointBytes = 256<<10, 512<<10, 1<<10
