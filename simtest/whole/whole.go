@@ -6,7 +6,6 @@ package whole
 
 import (
 	"flag"
-	"os"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
@@ -80,15 +79,10 @@ func simulate(t *testing.T, file string, s *schedule.Schedule, verify bool) {
 		t.Fatal(err)
 	}
 	defer release()
-	// The go command repeats the result of a test until something changes that the test itself has opened.
 	sources, err := clusterfile.Sources(t.Context(), file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range sources {
-		if f, err := os.Open(path); err == nil {
-			_ = f.Close() // nothing was written
-		}
-	}
+	harness.DependOn(t, sources)
 	c.Simulate(harness.ProgramsTool(r))
 }

@@ -180,16 +180,6 @@ func (b *build) list(ctx context.Context, dir, cgo, template string) ([]string, 
 	return strings.FieldsFunc(string(out), func(c rune) bool { return c == '\n' }), err
 }
 
-// sources returns the folders and files that the program is built from, except those that never change.
-func (b *build) sources(ctx context.Context) ([]string, error) {
-	if b.dir == "" {
-		return nil, nil
-	}
-	return b.list(ctx, b.dir, "0", `{{with .Module}}{{if or .Main .Replace}}{{.GoMod}}
-{{$.Dir}}{{range $.EmbedFiles}}
-{{$.Dir}}/{{.}}{{end}}{{end}}{{end}}`)
-}
-
 // goCommand runs the go command with one more environment variable. It returns the output also if the command fails.
 func goCommand(ctx context.Context, dir, variable string, args ...string) ([]byte, error) {
 	c := exec.CommandContext(ctx, "go", args...)

@@ -296,7 +296,10 @@ func TestLongStacksAreCutUnlessAllIsWanted(t *testing.T) {
 func TestSourcesHaveTheFolderAndTheModule(t *testing.T) {
 	inCopy(t)
 	got, err := Sources(t.Context(), "forgets.yaml")
-	if err != nil || len(got) != 2 || filepath.Base(got[0]) != "counter" || filepath.Base(got[1]) != "go.mod" {
+	for i := range got {
+		got[i] = filepath.Base(got[i])
+	}
+	if err != nil || strings.Join(got, " ") != "counter forgets.yaml go.mod" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

@@ -33,6 +33,7 @@ type source struct {
 
 	at       *yaml.Node
 	template string // the real file that has these variables, if there is one
+	copyOf   string // the real file or folder that is copied, if there is one
 }
 
 // files reads the files of a group.
@@ -79,7 +80,8 @@ func (r *reader) fromBeside(s source) (all []source) {
 		all = []source{s}
 	default:
 		left := mostBytes - r.taken
-		all, err = copied(s, r.beside(keys["copy"], r.word(keys["copy"], "copy")), &left)
+		s.copyOf = r.beside(keys["copy"], r.word(keys["copy"], "copy"))
+		all, err = copied(s, s.copyOf, &left)
 	}
 	if failed, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrNotExist) {
 		r.fail(s.at, "there is no file %s; give its path as seen from this file", failed.Path)

@@ -87,32 +87,6 @@ func Inherited() (*explore.Registry, error) {
 	return nil, nil
 }
 
-// Sources returns the folders and files that the programs of a cluster file are built from, except those of Go and
-// of released modules.
-func Sources(ctx context.Context, path string) (paths []string, err error) {
-	f, err := read(path)
-	if err != nil {
-		return nil, err
-	}
-	for _, b := range f.builds {
-		more, err := b.sources(ctx)
-		if err != nil {
-			return nil, err
-		}
-		paths = append(paths, more...)
-	}
-	for _, g := range slices.Concat(f.Servers, f.Clients) {
-		for _, m := range g.Mounts {
-			paths = append(paths, m.From)
-		}
-	}
-	for _, v := range f.withImages {
-		paths = append(paths, v.Image.sources()...)
-	}
-	slices.Sort(paths)
-	return slices.Compact(paths), nil
-}
-
 // build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
 // have changed. The name of the folder depends only on its contents.
 func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io.Writer) (folder *buildcache.Folder, changed int, err error) {

@@ -1,8 +1,10 @@
 package harness
 
 import (
+	"errors"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,6 +31,38 @@ func init() {
 // flushInputs must be called by a process that ends without package testing. The log has a buffer of 4 KiB, and no way
 // to flush it but to fill it.
 func flushInputs() { os.Getenv(strings.Repeat("-", 4<<10)) }
+
+// DependOn keeps the go command from repeating the test's result after one of these files or folders has changed. It
+// does not look outside the test's module, so a result that depends on anything there is not cached at all.
+func DependOn(t *testing.T, paths []string) {
+	t.Helper()
+	log := flag.Lookup("test.testlogfile")
+	if log == nil || log.Value.String() == "" {
+		return
+	}
+	module := moduleAround(startDir)
+	for _, path := range paths {
+		if inside, err := filepath.Rel(module, path); err == nil && filepath.IsLocal(inside) {
+			useInput("open", path)
+			continue
+		}
+		// Without the log of a test's inputs, the go command does not keep its result.
+		if err := os.Remove(log.Value.String()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			t.Fatalf("go test would not notice a change of %s; run it with -count=1: %v", path, err)
+		}
+		return
+	}
+}
+
+// moduleAround returns the folder of the module that dir belongs to, or "".
+func moduleAround(dir string) string {
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return dir
+		}
+	}
+	return ""
+}
 
 // collectInputs returns the value of inputsVariable for other processes. The function `done` must be called when they
 // have ended.
