@@ -22,6 +22,9 @@ type End struct {
 	Details string
 }
 
+// IsExit reports whether the process has exited with a code, and has not crashed.
+func (e End) IsExit() bool { return e.Kind == Succeeded || e.Kind == Failed }
+
 // EndKind is what the rules need to know about an End. The guest tells it from exit codes, signals and what the
 // program's runtime has printed.
 type EndKind int
@@ -41,6 +44,7 @@ const (
 type ends struct {
 	damaged bool // a fault has damaged or replaced the disk
 	crashed bool // a crash has failed the run
+	own     int  // how many count against Restart.Most
 
 	// A fault has last killed a child of this process, at this time.
 	lostChild   *world.Process
@@ -125,7 +129,7 @@ func (m *Machine) FollowsChild(e End) bool {
 	if m.ends.lostChild == nil || m.ends.lostChild != m.Server.Process() {
 		return false
 	}
-	return (e.Kind == Succeeded || e.Kind == Failed) && m.run.w.Now()-m.ends.lostChildAt <= sim.Time(followingTime)
+	return e.IsExit() && m.run.w.Now()-m.ends.lostChildAt <= sim.Time(followingTime)
 }
 
 // DiskIsBad reports whether the disk of a server is damaged, or has refused its present process something.

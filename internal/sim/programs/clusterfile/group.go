@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 )
 
@@ -34,6 +35,8 @@ type group struct {
 	Once           bool          `json:",omitzero"`
 	Suite          *suite        `json:",omitzero"`
 
+	Restart programs.Restart `json:",omitzero"`
+
 	key, faults *yaml.Node
 }
 
@@ -50,7 +53,10 @@ type program struct {
 
 var (
 	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
-	groupKeys   = slices.Concat(programKeys, workloadKeys, suiteKeys, []string{"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir", "ports"})
+	groupKeys   = slices.Concat(programKeys, workloadKeys, suiteKeys, []string{
+		"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir",
+		"ports", "restart",
+	})
 
 	hostName     = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,58}$`)
 	aliasName    = regexp.MustCompile(`^[\w.-]+$`)
@@ -88,6 +94,7 @@ func (r *reader) groups(n *yaml.Node, what string, builds map[string]*build) (al
 		g.faults = keys["faults"]
 		g.Aliases, g.Once = r.aliases(keys["aliases"]), r.boolean(keys["once"], "once", false)
 		g.Workdir = r.workdir(keys["workdir"])
+		g.Restart = r.restart(keys["restart"])
 		r.checkUseOf(g, keys, what)
 		all = append(all, g)
 	}
@@ -107,10 +114,10 @@ func (r *reader) aliases(n *yaml.Node) (all []string) {
 
 // checkUseOf refuses keys that would have no effect on the group.
 func (r *reader) checkUseOf(g *group, keys map[string]*yaml.Node, what string) {
-	for _, key := range []string{"ready", "ports", "faults", "once"} {
+	for _, key := range []string{"ready", "ports", "faults", "once", "restart"} {
 		if n := keys[key]; n != nil && what == "clients" {
 			r.fail(n, "only servers can have %s, because a client never fails and nobody waits for it", key)
-		} else if n != nil && g.Once && key != "once" {
+		} else if n != nil && g.Once && key != "once" && key != "restart" {
 			r.fail(n, "a server with once is ready when it exits, and gets no faults; remove %s", key)
 		}
 	}

@@ -98,6 +98,7 @@ func (r *reader) machine(g *group, s scope) whole.Machine {
 		m.Suite = &whole.Suite{Load: g.Suite.Load, Reset: r.wordsOf(g.Suite.Reset, s), Always: g.Suite.Always}
 	}
 	m.Timing = g.Timing
+	m.Restart = g.Restart
 	m.Ports = r.ports(g.Ports, s)
 	for _, v := range g.Versions {
 		if !r.spend(g.key, itemBytes*(1+len(v.Args)+len(v.Env)), machineWork) {

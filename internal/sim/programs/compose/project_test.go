@@ -80,7 +80,9 @@ func TestNotesAreSaidOnceWithTheImportantFirst(t *testing.T) {
 		fmt.Fprintf(&services, "s%d: {image: app, labels: [a], cap_add: [ALL], environment: [NO_SUCH_%[1]d]}, ", i)
 	}
 	_, out := converted(t, services.String()+"z: {image: app, build: .}")
-	if want := `^sim: s0, s1, s10 and 48 more: .*docker save.*\n.*no client.*\n.*NO_SUCH_49.*\n.*restarts whenever.*\n.*cap_add.*\n.*labels.*\ncluster.yaml`; !regexp.MustCompile(want).MatchString(out) {
+	want := `^sim: s0, s1, s10 and 48 more: .*docker save.*\n.*no client.*\n` +
+		`.*NO_SUCH_49.*\n.*cap_add.*\n.*labels.*\ncluster.yaml`
+	if !regexp.MustCompile(want).MatchString(out) {
 		t.Error(out)
 	}
 }

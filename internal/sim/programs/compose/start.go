@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -28,18 +29,34 @@ func (g *group) start() {
 		}
 	case g.job:
 		g.set("once", "true")
+		g.restart()
 		if !g.awaited(types.ServiceConditionCompletedSuccessfully) {
 			g.warn("It is taken for a job, because it never restarts and has no port. If it keeps running, remove once.")
 		}
 	default:
 		g.ready()
 		g.ports()
-		staysDown := g.restartPolicy() == types.RestartPolicyNo
-		if g.mayBeJob() || (staysDown && !g.serves()) {
-			g.warn("It is taken for a server, which restarts whenever it exits. If it is a job, replace ports by once: true.")
-		} else if staysDown || g.restartPolicy() == "" {
-			g.note("Unlike in Compose, it restarts whenever it exits, as all servers do.")
+		g.restart()
+		if g.mayBeJob() || (g.restartPolicy() == types.RestartPolicyNo && !g.serves()) {
+			g.warn("It is taken for a server, which must keep running. If it is a job, replace ports by once: true.")
 		}
+	}
+}
+
+// restart writes the policy, unless it is the default of cluster files. That of Compose is to leave a service dead.
+func (g *group) restart() {
+	switch g.restartPolicy() {
+	case "", types.RestartPolicyNo:
+		g.set("restart", `"no"`)
+	case types.RestartPolicyOnFailure:
+		policy := g.Restart
+		if g.Deploy != nil && g.Deploy.RestartPolicy != nil {
+			policy = types.RestartPolicyOnFailure
+			if most := g.Deploy.RestartPolicy.MaxAttempts; most != nil {
+				policy += fmt.Sprint(":", min(*most, math.MaxInt32))
+			}
+		}
+		g.set("restart", strconv.Quote(policy))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/buildcache"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/image"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -83,6 +84,8 @@ type Machine struct {
 
 	Aliases []string `json:",omitzero"` // further names for its address
 	Once    bool     `json:",omitzero"` // the server is ready when its program has succeeded, which does not start again
+
+	Restart programs.Restart `json:",omitzero"`
 
 	Suite *Suite `json:",omitzero"` // nil unless it is a client whose Traced program repeats
 }

@@ -12,6 +12,7 @@
 //	retries.go   what it keeps trying in vain
 //	files.go     what the timeline says about its files
 //	ends.go      how a process has ended
+//	uncaught.go  panics and exceptions in its log; uncaught_words.go knows the runtimes
 //	faults.go    slow places, upgrades, killed children and faults at calls
 //	schedule.go  what the search needs to know
 //	registry.go  what the tools need

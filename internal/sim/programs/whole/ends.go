@@ -18,6 +18,7 @@ import (
 func (r *run) ended(p *process) {
 	p.flush()
 	m, e := p.m.rules, p.howItEnded()
+	crash, crashed := p.judgeReports()
 	if p.m.Once && e.Kind == programs.Succeeded {
 		p.m.probe.passed = true
 		p.m.probe.since = r.w.Now()
@@ -31,12 +32,19 @@ func (r *run) ended(p *process) {
 	for _, named := range p.namedEnds(e) {
 		m.Judge(named)
 	}
+	if crashed && e.IsExit() {
+		e = crash
+	}
 	if m.FollowsChild(e) {
 		e.How = "after the loss of its child, it " + e.How
 	} else {
 		p.noticeHopeless(e)
 	}
-	if m.GivesUp(e) {
+	if !r.abandoned && m.StaysDown(e, p.m.Restart) {
+		if !r.w.Booted() { // the others would wait for it in vain
+			r.abandon(nil)
+		}
+	} else if m.GivesUp(e) && e.IsExit() && !m.DiskIsBad() { // Judge has dealt with crashes, and a bad disk is a reason
 		// Ends that differ only in numbers count as one.
 		r.w.Probes[runs.Exit+explore.SignatureOf(explore.Violation{Message: m.Name + " " + e.How}).Message]++
 	}

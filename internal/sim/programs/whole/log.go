@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"unicode"
 
 	"github.com/lockstep-log/lockstep/internal/sim/kernel"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
@@ -90,6 +91,9 @@ func (p *process) flush() {
 		p.tests.Line(string(l.partial))
 	}
 	if line := strings.TrimSpace(strings.ToValidUTF8(string(l.partial), "\uFFFD")); line != "" {
+		if p.m.server != nil && p.program.Traced {
+			p.watch(strings.ToValidUTF8(strings.TrimRightFunc(string(l.partial), unicode.IsSpace), "\uFFFD"))
+		}
 		if l.writer != nil && l.writer.Name() != p.first.Name() {
 			line = "[" + l.writer.Name() + "] " + line
 		}

@@ -31,6 +31,8 @@ type process struct {
 	log     log
 	last    kernel.Exit // once the program has ended
 
+	uncaught uncaught
+
 	victims []*kernel.Process // the children that faults have chosen to kill
 	inVain  []*tries
 
@@ -146,6 +148,9 @@ func (p *process) undisturbed() time.Duration {
 
 // exited is called when a process of the machine has ended.
 func (p *process) exited(which *kernel.Process, how kernel.Exit) {
+	if !p.m.probe.has(which) {
+		p.noticeExit(which, how)
+	}
 	switch which {
 	case p.first:
 		p.last = how
@@ -169,6 +174,7 @@ func (m *machine) kill() {
 		m.process, m.probe.process = nil, nil
 		p.count()
 		p.flush()
+		p.judgeReports()
 		p.system.End()
 	}
 }
@@ -177,6 +183,7 @@ func (p *process) connection(text string) {
 	if address, is := strings.CutPrefix(text, timeline.ConnectsTo); is {
 		p.r.connections++
 		p.r.reached[address] = true
+		p.noticeServed(address)
 	}
 	p.noticeClosedPort(text)
 	p.r.tell(p.m, timeline.MarkConnection, text)

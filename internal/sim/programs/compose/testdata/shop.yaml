@@ -1,7 +1,6 @@
 # Written by sim init. Variables and env_file were replaced by their values, so look for secrets before you commit it.
 # Variables that are not set are replaced by nothing: NO_SUCH_VARIABLE.
 # Left out without --profile debug: adminer.
-# 1cache.local, etcd1, etcd2, web-1, web: Unlike in Compose, it restarts whenever it exits, as all servers do.
 # 1cache.local, db, etcd1, etcd2: It gets only faults that databases and brokers survive as they are shipped. To widen them, add crash and power-loss to its faults, or write usual.
 # Services without replicas are left out: idle.
 servers:
@@ -11,6 +10,7 @@ servers:
     image: redis
     aliases: [1cache.local]
     ports: auto
+    restart: "no"
     faults: [stop, pause, partition, one-way, client-cut, reset, silence, clog, degrade]
   db:
     # Not carried over: cap_add.
@@ -27,11 +27,13 @@ servers:
     image: example.com/etcd:3
     # ready: {run: [etcdctl, endpoint, health], interval: 30s, timeout: 30s} # may need etcd2
     ports: auto
+    restart: "no"
     faults: [stop, pause, partition, one-way, client-cut, reset, silence, clog, degrade]
   etcd2:
     image: example.com/etcd:3
     ready: {run: [etcdctl, endpoint, health], interval: 30s, timeout: 30s}
     ports: auto
+    restart: "no"
     faults: [stop, pause, partition, one-way, client-cut, reset, silence, clog, degrade]
   web-1:
     # hostname is only an alias. The machine's own name is that of the group.
@@ -39,10 +41,12 @@ servers:
     image: nginx
     aliases: [proxy]
     ports: auto
+    restart: "no"
   migrate:
     image: example.com/migrate
     run: [sh, -c, "migrate up # all\necho done"]
     once: true
+    restart: "no"
   web_2:
     # sim builds no images. Make this one beside the cluster file: docker compose build web && docker save -o ./web_2.tar shop-web
     # What a machine writes to ./app is not shared, because each has a disk of its own.
@@ -79,6 +83,7 @@ servers:
       /run/secrets/token: "a\"b"
       /shared/:
     ports: [8080]
+    restart: "no"
 clients:
   tests:
     image: example.com/tests
