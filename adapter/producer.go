@@ -2,9 +2,11 @@ package adapter
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	window "github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/record"
@@ -65,7 +67,7 @@ func (c *ProducerConfig) setDefaults() {
 // Producer combines records into batches, one for each partition, and sends them. It is
 // idempotent: a record is appended only once, however often its batch is sent. Records that one
 // goroutine sends to the same partition stay in order. Multiple goroutines may use a Producer
-// at the same time.
+// at the same time. While it sends records, it learns within seconds of partitions that are added.
 type Producer struct {
 	client *Client
 	topic  string
@@ -87,6 +89,12 @@ type Producer struct {
 	// `flushes` when the batch was begun, so that Flush can ignore batches that were begun after
 	// its call.
 	unanswered map[uint64]int
+
+	failed   int            // number of records without a function `done` that were not acknowledged
+	reported int            // the value of `failed` when Flush last returned
+	failure  client.Outcome // outcome of the last of these records
+
+	refreshed time.Time // when the partitions were last requested; only used on the event loop
 }
 
 // NewProducer returns a producer for a topic. If the topic does not exist, the error matches
@@ -102,10 +110,33 @@ func (c *Client) NewProducer(ctx context.Context, topic string, cfg ProducerConf
 		return nil, err
 	}
 	p := &Producer{client: c, topic: topic, cfg: cfg, id: id, freed: make(chan struct{}), unanswered: map[uint64]int{}}
+	p.refreshed = time.Now()
 	for _, n := range numbers {
 		p.partitions = append(p.partitions, newPartitionQueue(p, n))
 	}
 	return p, nil
+}
+
+// partitionsMaxAge is the time after which a producer that sends records asks for new partitions.
+const partitionsMaxAge = 3 * time.Second
+
+// refresh learns of added partitions in the background. Otherwise this producer would for ever send a key to
+// another partition than younger producers do. It must be called on the event loop.
+func (p *Producer) refresh() {
+	if time.Since(p.refreshed) < partitionsMaxAge {
+		return
+	}
+	p.refreshed = time.Now()
+	p.client.client.Metadata([]string{p.topic}, partitionsMaxAge, func(m client.MetadataResult) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		for i := range m.Partitions { // none after a failure
+			s := &m.Partitions[i]
+			for s.Err != engine.UnknownTopicOrPartition && len(p.partitions) <= int(s.Partition) {
+				p.partitions = append(p.partitions, newPartitionQueue(p, int32(len(p.partitions))))
+			}
+		}
+	})
 }
 
 // recordBytes is the overhead in memory that is assumed for each record, and for each of its
@@ -130,7 +161,8 @@ const anyPartition int32 = -1
 // or ctx ends. If Send returns an error, the record was not accepted.
 //
 // The function `done`, which may be nil, is called once with the result. It runs on a goroutine
-// that all records share, so it must not block and must not call Send.
+// that all records share, so it must not block and must not call Send. Without it, Flush reports a
+// failure.
 //
 // Client.Close ends the producer, too. After that, Send returns ErrStopped. The records that were
 // accepted before and have no result yet never get one: `done` is not called for them, and Flush
@@ -156,6 +188,7 @@ func (p *Producer) SendTo(ctx context.Context, partition int32, r Record, done f
 	q, err := p.choose(partition, r.Key, size)
 	if err != nil {
 		p.mu.Unlock()
+		p.client.loop.Submit(p.refresh) // the partition may be new, and the caller may try again
 		return err
 	}
 	p.bytes += size
@@ -221,17 +254,29 @@ func (p *Producer) choose(partition int32, key []byte, size int) (*partitionQueu
 
 // Flush waits until every record that was sent before the call has a result. Records that other
 // goroutines send in the meantime delay it only if they are added to the same batches.
+//
+// Flush returns an error if records that were sent without a function `done` were not acknowledged, unless
+// a Flush that returned before this call has reported them.
 func (p *Producer) Flush(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last := p.flushes
 	p.flushes++
+	reported := p.reported
 	for p.unansweredUntil(last) {
 		if err := p.awaitRoom(ctx); err != nil {
 			return err
 		}
 	}
-	return nil
+	if p.reported = p.failed; p.failed == reported {
+		return nil
+	}
+	state := "was not written"
+	if p.failure.Unknown {
+		state = "may have been written"
+	}
+	return fmt.Errorf("topic %s: records that were not acknowledged: %d; the last one failed with %v, and %s",
+		p.topic, p.failed-reported, p.failure.Err, state)
 }
 
 // unansweredUntil reports whether a batch that was begun before a certain call of Flush still has

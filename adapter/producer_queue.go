@@ -148,8 +148,10 @@ func (q *partitionQueue) closeBatch() pendingBatch {
 
 // answered passes the result of a batch to the callers of Send.
 func (q *partitionQueue) answered(b pendingBatch, r client.ProduceResult) {
+	untold := 0
 	for i, done := range b.done {
 		if done == nil {
+			untold++
 			continue
 		}
 		d := Delivery{Outcome: r.Outcome, Partition: q.number, Offset: -1}
@@ -159,8 +161,13 @@ func (q *partitionQueue) answered(b pendingBatch, r client.ProduceResult) {
 		done(d)
 	}
 	q.producer.mu.Lock()
+	if r.Err != engine.None && untold > 0 {
+		q.producer.failed += untold
+		q.producer.failure = r.Outcome
+	}
 	q.inFlight--
 	q.producer.free(&b)
 	q.producer.mu.Unlock()
+	q.producer.refresh()
 	q.send()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -250,8 +251,34 @@ func TestProducerBuffersALimit(t *testing.T) {
 	if !errors.Is(err, context.DeadlineExceeded) || sent != 9 {
 		t.Errorf("%d records were accepted, then %v", sent, err)
 	}
-	if err := p.Flush(t.Context()); err != nil { // Flush returns when the records have timed out
-		t.Error(err)
+	if err := p.Flush(t.Context()); err == nil || !strings.Contains(err.Error(), "not acknowledged: 9;") {
+		t.Errorf("Flush after the records have timed out: %v", err)
+	}
+}
+
+// TestFlushReportsFailures checks that a refused record is reported once: to its callback, or else by Flush.
+func TestFlushReportsFailures(t *testing.T) {
+	t.Parallel()
+	p, err := singleNode(t, 1).NewProducer(t.Context(), "demo", adapter.ProducerConfig{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	flush := func(size int, done func(adapter.Delivery)) error {
+		if err := p.Send(t.Context(), adapter.Record{Value: make([]byte, size)}, done); err != nil {
+			t.Fatal(err)
+		}
+		return p.Flush(t.Context())
+	}
+	const tooLarge = 1<<20 + 1000
+	if err := flush(tooLarge, nil); err == nil || !strings.Contains(err.Error(), "was not written") {
+		t.Errorf("a refused record without a callback: %v", err)
+	}
+	if err := flush(1, nil); err != nil {
+		t.Errorf("the next record: %v", err)
+	}
+	var told engine.Code
+	if err := flush(tooLarge, func(d adapter.Delivery) { told = d.Err }); err != nil || told != engine.MessageTooLarge {
+		t.Errorf("a refused record with a callback: %v, %v", told, err)
 	}
 }
 
