@@ -21,7 +21,8 @@ func deleteRecordsCommand() *cobra.Command {
 		Use:   "delete-records TOPIC PARTITION OFFSET",
 		Short: "Delete the oldest records of a partition",
 		Long: `Delete all records of a partition before OFFSET, on all replicas. "end" or -1 as OFFSET
-deletes all records. It is safe to repeat the command.`,
+deletes all records. It is safe to repeat the command with the same offset, but "end"
+then also deletes the records that were written in between.`,
 		Args: withUsage(cobra.ExactArgs(3)),
 		RunE: asking(func(cmd *cobra.Command, args []string) error {
 			partition, err := strconv.ParseInt(args[1], 10, 32)
@@ -50,6 +51,10 @@ deletes all records. It is safe to repeat the command.`,
 				r, err = c.DeleteRecords(cmd.Context(), args[0], int32(partition), offset, left(ctx))
 			}
 			switch {
+			case r.Unknown && offset == engine.AllRecords:
+				return fmt.Errorf("delete-records %s/%d: %v: the records may or may not have been deleted; "+
+					`"end" would now delete newer records, too, so repeat the command with an offset`,
+					args[0], partition, r.Err)
 			case r.Unknown:
 				return fmt.Errorf("delete-records %s/%d: %v: the records may or may not have been deleted; repeat the command", args[0], partition, r.Err)
 			case err != nil:
