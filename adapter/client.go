@@ -140,22 +140,6 @@ func acknowledged(r client.ProduceResult, err error) (client.ProduceResult, erro
 	return r, err
 }
 
-// Fetch reads record batches of one partition, beginning at an offset. The next fetch begins at
-// record.End of the batches. They include those of open and aborted transactions: r.ReadCommitted has no
-// effect here.
-func (c *Client) Fetch(ctx context.Context, r engine.FetchRequest, timeout time.Duration) (client.FetchResult, error) {
-	return run(ctx, c, func(done func(client.FetchResult)) { c.client.Fetch(r, timeout, done) })
-}
-
-// ListOffsets requests an offset of a partition. For the timestamp engine.Earliest, the result is the
-// first offset. For engine.Latest, the result is the end of the log. For any other timestamp, the result
-// is the offset of the first record with at least that timestamp, or -1 if there is no such record.
-func (c *Client) ListOffsets(ctx context.Context, topic string, partition int32, timestamp int64, timeout time.Duration) (client.ListOffsetsResult, error) {
-	return run(ctx, c, func(done func(client.ListOffsetsResult)) {
-		c.client.ListOffsets(topic, partition, timestamp, timeout, done)
-	})
-}
-
 // DeleteRecords deletes the oldest records of a partition: those with offsets below `offset`.
 func (c *Client) DeleteRecords(ctx context.Context, topic string, partition int32, offset int64, timeout time.Duration) (client.DeleteRecordsResult, error) {
 	return run(ctx, c, func(done func(client.DeleteRecordsResult)) {

@@ -22,7 +22,8 @@
 // clients).
 //
 // Programs use a cluster through the Client that Connect returns. Client has a method for each
-// request, and Producer combines records into batches. Admin changes a managed cluster.
+// request, and Producer combines records into batches. Admin changes a managed cluster. A Client reads
+// only committed records, unless the program asks for Client.Uncommitted.
 //
 // This package makes no decisions about replication.
 //
@@ -55,5 +56,6 @@
 //
 // # Known gaps
 //
-// A Producer only uses the partitions that its topic had when the Producer was created.
+// For a few seconds after partitions were added, or for its first batches after a pause, a Producer still
+// chooses among the old ones.
 package adapter

@@ -121,7 +121,7 @@ type FetchResponse struct {
 	Release func()
 	// LastStable is the offset below which all transactions have ended, or -1 if HighWatermark is. Aborted
 	// has the transactions whose batches the reader must skip, if the request has ReadCommitted. The gRPC
-	// service transmits neither.
+	// service transmits neither, but applies them to HighWatermark and Batches.
 	LastStable int64
 	Aborted    []wal.Aborted
 	// ReadFrom is the node to which the client should send its next fetches, or 0. Without an error, it is a

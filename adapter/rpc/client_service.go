@@ -168,7 +168,11 @@ func (s *ClientService) Fetch(ctx context.Context, r *clientpb.FetchRequest) (*c
 	if err != nil {
 		return nil, err
 	}
+	if r.GetReadCommitted() {
+		keepCommitted(&resp)
+	}
 	answer := fetchResponseToProto(&resp)
+	answer.ReadCommitted = r.GetReadCommitted()
 	if !s.budgets.send(connectionOf(ctx), answer) {
 		resp.Err, resp.Batches = engine.ThrottlingQuotaExceeded, nil
 		answer = fetchResponseToProto(&resp)

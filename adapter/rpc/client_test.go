@@ -186,9 +186,11 @@ func TestRequestsAndAnswersAreCarriedWhole(t *testing.T) {
 
 	equal(t, "produce", s.produce(1, time.Second), answer[engine.ProduceResponse]{node.produce, nil})
 	fetch := engine.FetchRequest{Topic: "t", Partition: 3, Offset: 77, MaxBytes: 9, MinBytes: 2, MaxWait: 30 * time.Millisecond, LeaderEpoch: -1, Linearizable: true}
+	fetch.ReadCommitted = true
 	equal(t, "fetch", ask(s, func(done func(engine.FetchResponse, error)) { s.conns.Fetch(1, fetch, done) }),
 		answer[engine.FetchResponse]{node.fetch, nil})
 	offsets := engine.ListOffsetsRequest{Topic: "t", Partition: 3, Timestamp: engine.Earliest, LeaderEpoch: 6, Timeout: time.Second}
+	offsets.ReadCommitted = true
 	equal(t, "list offsets", ask(s, func(done func(engine.ListOffsetsResponse, error)) { s.conns.ListOffsets(1, offsets, done) }),
 		answer[engine.ListOffsetsResponse]{node.offsets, nil})
 	remove := engine.DeleteRecordsRequest{Topic: "t", Partition: 3, Offset: engine.AllRecords, LeaderEpoch: 6, Timeout: time.Second}

@@ -110,6 +110,7 @@ func (c codec) marshalAnswer(r *clientpb.FetchResponse) (mem.BufferSlice, error)
 	}
 	head, err := pb.Marshal(&clientpb.FetchResponse{
 		Err: r.GetErr(), HighWatermark: r.GetHighWatermark(), LogStart: r.GetLogStart(), Leader: r.GetLeader(), LeaderEpoch: r.GetLeaderEpoch(),
+		ReadCommitted: r.GetReadCommitted(),
 	})
 	if err != nil {
 		a.done()

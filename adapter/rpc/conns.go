@@ -133,7 +133,11 @@ func (c *Conns) Fetch(node env.NodeID, r engine.FetchRequest, done func(engine.F
 	req := fetchRequestToProto(&r)
 	attempt(c, node, fetchTimeout+r.MaxWait, done, func(ctx context.Context, s clientpb.ClientClient) (engine.FetchResponse, error) {
 		resp, err := s.Fetch(ctx, req)
-		return fetchResponse(resp), err
+		answer := fetchResponse(resp)
+		if req.GetReadCommitted() && !resp.GetReadCommitted() {
+			stopAtTransactions(&answer)
+		}
+		return answer, err
 	})
 }
 

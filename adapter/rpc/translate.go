@@ -58,6 +58,7 @@ func fetchRequest(r *clientpb.FetchRequest) engine.FetchRequest {
 		Topic: r.GetTopic(), Partition: r.GetPartition(), Offset: r.GetOffset(),
 		MaxBytes: max(int(r.GetMaxBytes()), 0), MinBytes: max(int(r.GetMinBytes()), 0),
 		MaxWait: waitOf(r.GetMaxWaitMs()), LeaderEpoch: r.GetLeaderEpoch(), Linearizable: r.GetLinearizable(),
+		ReadCommitted: r.GetReadCommitted(),
 	}
 }
 
@@ -66,6 +67,7 @@ func fetchRequestToProto(r *engine.FetchRequest) *clientpb.FetchRequest {
 		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset,
 		MaxBytes: size(r.MaxBytes), MinBytes: size(r.MinBytes),
 		MaxWaitMs: millis(r.MaxWait), LeaderEpoch: r.LeaderEpoch, Linearizable: r.Linearizable,
+		ReadCommitted: r.ReadCommitted,
 	}
 }
 
@@ -86,13 +88,14 @@ func fetchResponseToProto(r *engine.FetchResponse) *clientpb.FetchResponse {
 func listOffsetsRequest(r *clientpb.ListOffsetsRequest) engine.ListOffsetsRequest {
 	return engine.ListOffsetsRequest{
 		Topic: r.GetTopic(), Partition: r.GetPartition(), Timestamp: r.GetTimestamp(),
-		LeaderEpoch: r.GetLeaderEpoch(), Timeout: waitOf(r.GetTimeoutMs()),
+		ReadCommitted: r.GetReadCommitted(),
+		LeaderEpoch:   r.GetLeaderEpoch(), Timeout: waitOf(r.GetTimeoutMs()),
 	}
 }
 
 func listOffsetsRequestToProto(r *engine.ListOffsetsRequest) *clientpb.ListOffsetsRequest {
 	return &clientpb.ListOffsetsRequest{
-		Topic: r.Topic, Partition: r.Partition, Timestamp: r.Timestamp,
+		Topic: r.Topic, Partition: r.Partition, Timestamp: r.Timestamp, ReadCommitted: r.ReadCommitted,
 		LeaderEpoch: r.LeaderEpoch, TimeoutMs: millis(r.Timeout),
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -30,30 +31,30 @@ type consumer struct {
 	givesUp bool
 	history string // name of the file for the recorded history, or ""
 
+	uncommitted bool         // the records of open and aborted transactions are printed, too
+	missed      atomic.Int64 // number of offsets that were deleted or lost while the command ran
+
 	client   *adapter.Client
 	recorder *recorder // nil without --history
 	screen   *screen
 	started  atomic.Bool // the cluster has answered
 }
 
-func consumeCommand() *cobra.Command {
-	c := &consumer{}
-	cmd := &cobra.Command{
-		Use:   "consume TOPIC",
-		Short: "Print the records of a topic, one per line",
-		Long: `Print the records of a topic, one per line. The command waits for new records
+const consumeHelp = `Print the records of a topic, one per line. The command waits for new records
 until it is interrupted. Records are in order within a partition.
 
 Partitions that are added later are read from their first record. If records are
-deleted before they could be read, they are skipped, and a message on standard
-error gives their offsets. If the topic is deleted and created again, the new
-topic is read from its first record. If standard error is a terminal, its last
-line shows the number of records, the rate, and how many records are still to be
-read.
+deleted before they could be read, a message on standard error gives their
+offsets, and the command continues, but its exit code will be 1. If the topic is
+deleted and created again, the new topic is read from its first record. If
+standard error is a terminal, its last line shows the number of records, the
+rate, and how many records are still to be read.
 
-The records of transactions are printed whether they are committed or not. For
-only the committed ones, use a Kafka client with isolation.level=read_committed.
-The end of a transaction has an offset of its own, for which nothing is printed.
+Only committed records are printed, as with Kafka's read_committed. A partition
+seems to end before its first open transaction: the command waits there, or
+stops there with --to-end. --uncommitted also prints the records of open and
+aborted transactions. The end of a transaction has an offset of its own, for
+which nothing is printed.
 
 Without --timeout, the command waits up to 30s for the cluster at the start, and
 with --to-end also later. If the cluster becomes unreachable while the command
@@ -63,8 +64,15 @@ it always gives up once the cluster has not answered for that long.
 With --history, the command also records what it was given. At the end, also
 after an interrupt, it reads the same records once more and writes everything to
 a file that "sim check FILE" judges. It keeps all records in memory until then.
-It exits if the topic is deleted.`,
-		Args: oneTopic,
+It exits if the topic is deleted.`
+
+func consumeCommand() *cobra.Command {
+	c := &consumer{}
+	cmd := &cobra.Command{
+		Use:   "consume TOPIC",
+		Short: "Print the records of a topic, one per line",
+		Long:  consumeHelp,
+		Args:  oneTopic,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if c.beginning && !c.since.IsZero() {
 				return flagError(cmd, errors.New("--from-beginning and --from-time are two places to start; give only one of them"))
@@ -81,7 +89,10 @@ It exits if the topic is deleted.`,
 				return c.run(cmd.Context())
 			})(cmd, args)
 			if c.started.Load() && cmd.Context().Err() != nil && errors.Is(err, context.Canceled) {
-				return nil // an interrupt is the normal end of this command
+				err = nil // an interrupt is the normal end of this command
+			}
+			if n := c.missed.Load(); n > 0 && err == nil {
+				return failure{fmt.Errorf("%s deleted or lost while the topic was being read", wereDeleted(n))}
 			}
 			return err
 		},
@@ -93,6 +104,7 @@ It exits if the topic is deleted.`,
 	f.Var(&c.since, "from-time", "start with the first record whose timestamp is at or after this `time`, such as 2026-12-31T23:59:00Z, or 90m for 90 minutes ago")
 	f.BoolVar(&c.toEnd, "to-end", false, "stop at the offsets at which the partitions ended when the command started")
 	f.BoolVar(&c.offsets, "offsets", false, "print PARTITION:OFFSET and a tab before each record")
+	f.BoolVar(&c.uncommitted, "uncommitted", false, "also print the records of open and aborted transactions")
 	f.DurationVar(&c.timeout, "timeout", 30*time.Second, "give up when the cluster has not answered for this `duration`")
 	f.StringVar(&c.history, "history", "", "record what was read in this new `file`, to be judged by sim check")
 	return cmd
@@ -163,6 +175,7 @@ func (c *consumer) record(ctx context.Context, topic *engine.MetadataResponse) e
 		return err
 	}
 	c.recorder = newRecorder(c.client, checker.Meta{Source: "live cluster, adapter consume " + c.topic})
+	c.recorder.reader = c.reader()
 	r := newReading(ctx, c, topic)
 	failed := c.read(r)
 	attempt := c.timeout
@@ -178,6 +191,14 @@ func (c *consumer) record(ctx context.Context, topic *engine.MetadataResponse) e
 	}
 	partitions := slices.Sorted(maps.Keys(c.recorder.consumed))
 	return errors.Join(failed, c.recorder.finish(ctx, c.topic, partitions, c.timeout, attempt, file))
+}
+
+// reader returns the reader for the isolation level that the user has chosen.
+func (c *consumer) reader() adapter.Reader {
+	if c.uncommitted {
+		return c.client.Uncommitted()
+	}
+	return c.client.Committed()
 }
 
 // wants reports whether a partition is to be read.

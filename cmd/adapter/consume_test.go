@@ -135,8 +135,8 @@ func TestAConsumerFollowsItsTopic(t *testing.T) {
 	c.out.await(t, "0:0\tagain\n")
 	c.errs.await(t, "created again")
 	c.interrupt()
-	if code := c.ends(t); code != 0 {
-		t.Errorf("after an interrupt: exit code %d, %s", code, c.errs.String())
+	if code := c.ends(t); code != 1 || !strings.Contains(c.errs.String(), "records were deleted or lost while") {
+		t.Errorf("after skipped records and an interrupt: exit code %d, %s", code, c.errs.String())
 	}
 }
 

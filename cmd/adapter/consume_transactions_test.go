@@ -29,7 +29,7 @@ func TestAConsumerPassesTheMarkersOfTransactions(t *testing.T) {
 	defer producer.Close()
 
 	histories := []string{filepath.Join(t.TempDir(), "following.jsonl"), filepath.Join(t.TempDir(), "to-end.jsonl")}
-	following := consume("--history", histories[0])
+	following := consume("--uncommitted", "--history", histories[0])
 	for _, value := range []string{"committed", "aborted", "last"} {
 		if err := producer.BeginTransaction(); err != nil {
 			t.Fatal(err)
@@ -44,7 +44,8 @@ func TestAConsumerPassesTheMarkersOfTransactions(t *testing.T) {
 	}
 	following.interrupt()
 	const want = "0:0\tcommitted\n0:2\taborted\n0:4\tlast\n"
-	for i, c := range []*runningCommand{following, consume("--to-end"), consume("--to-end", "--history", histories[1])} {
+	recording := consume("--uncommitted", "--to-end", "--history", histories[1])
+	for i, c := range []*runningCommand{following, consume("--uncommitted", "--to-end"), recording} {
 		if code := c.ends(t); code != 0 || c.out.String() != want {
 			t.Errorf("consumer %d: exit code %d, %q, %s", i, code, c.out.String(), c.errs.String())
 		}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -87,7 +89,7 @@ func (f *follower) fetch(ctx context.Context) (client.FetchResult, error) {
 		Topic: f.topic, Partition: f.partition, Offset: f.next,
 		MaxBytes: f.maxBytes, MinBytes: 1, MaxWait: f.longPoll(),
 	}
-	fetch := f.client.Fetch
+	fetch := f.reader().Fetch
 	if f.recorder != nil {
 		fetch = f.recorder.poll
 	}
@@ -121,33 +123,49 @@ func (f *follower) begin(ctx context.Context) error {
 }
 
 func (f *follower) bounds(ctx context.Context) (err error) {
+	all := f.client.Uncommitted()
 	if f.late || f.beginning {
-		if f.next, err = f.offset(ctx, engine.Earliest); err != nil {
+		if f.next, err = f.offset(ctx, all, engine.Earliest); err != nil {
 			return err
 		}
 	}
 	if f.late {
 		return nil
 	}
-	if f.until, err = f.offset(ctx, engine.Latest); err == nil && !f.beginning {
+	// The end of all records is requested first. So the reader's end is only lower if a transaction is open.
+	end, err := f.offset(ctx, all, engine.Latest)
+	if err != nil {
+		return err
+	}
+	if f.until, err = f.offset(ctx, f.reader(), engine.Latest); err != nil {
+		return err
+	}
+	switch {
+	case !f.since.IsZero():
+		// The search includes open transactions, so that their older records are not printed after a commit.
+		if f.next, err = f.offset(ctx, all, max(f.since.UnixMilli(), 0)); err != nil {
+			return err
+		}
+		if f.next < 0 { // all records are older
+			f.next = end
+		}
+	case !f.beginning:
 		f.next = f.until
 	}
-	if err == nil && !f.since.IsZero() {
-		var found int64
-		if found, err = f.offset(ctx, max(f.since.UnixMilli(), 0)); found >= 0 { // it is -1 if all records are older
-			f.next = found
-		}
+	if f.toEnd && max(f.next, f.until) < end {
+		f.screen.message("%s/%d: reading ends at offset %d, where an open transaction begins; "+
+			"--uncommitted reads on to offset %d", f.topic, f.partition, f.until, end)
 	}
 	f.behind.Store(max(f.until-f.next, 0))
-	return err
+	return nil
 }
 
 // offset returns the offset of the first record with at least the given timestamp, or -1 if there
 // is none. For the timestamp engine.Earliest, it returns the partition's first offset, and for
 // engine.Latest its end.
-func (f *follower) offset(ctx context.Context, timestamp int64) (int64, error) {
+func (f *follower) offset(ctx context.Context, reader adapter.Reader, timestamp int64) (int64, error) {
 	started := time.Now()
-	r, err := f.client.ListOffsets(ctx, f.topic, f.partition, timestamp, f.timeout)
+	r, err := reader.ListOffsets(ctx, f.topic, f.partition, timestamp, f.timeout)
 	if err == nil && r.Err != engine.None {
 		err = fmt.Errorf("%s/%d: %s; %s", f.topic, f.partition, explainCode(r.Err), describeAttempts(r.Outcome, started))
 	}
@@ -167,14 +185,16 @@ func (f *follower) doubtful(r *client.FetchResult) bool {
 
 // print prints the records of an answer.
 func (f *follower) print(r *client.FetchResult) (err error) {
-	if len(r.Batches) > 0 {
-		if f.next, err = f.screen.show(f.partition, f.next, r.Batches, f.offsets); err != nil {
-			return fmt.Errorf("%s/%d after offset %d: %w", f.topic, f.partition, f.next, err)
-		}
-	}
 	end := r.HighWatermark
+	stop := int64(math.MaxInt64)
 	if f.toEnd {
 		end = f.until
+		stop = f.until
+	}
+	if len(r.Batches) > 0 {
+		if f.next, err = f.screen.show(f.partition, f.next, stop, r.Batches, f.offsets); err != nil {
+			return fmt.Errorf("%s/%d after offset %d: %w", f.topic, f.partition, f.next, err)
+		}
 	}
 	f.behind.Store(max(end-f.next, 0))
 	return nil
@@ -187,10 +207,12 @@ func (f *follower) skip(r *client.FetchResult) {
 	case f.next < r.LogStart:
 		f.screen.message("%s/%d: %s deleted before they could be read, offsets %d to %d; continuing at offset %d",
 			f.topic, f.partition, wereDeleted(r.LogStart-f.next), f.next, r.LogStart-1, r.LogStart)
+		f.missed.Add(r.LogStart - f.next)
 		f.next = r.LogStart
 	case r.HighWatermark >= 0 && f.next > r.HighWatermark:
 		f.screen.message("%s/%d: the log now ends at offset %d, although it had been read up to %d: records were lost; continuing at offset %d",
 			f.topic, f.partition, r.HighWatermark, f.next, r.HighWatermark)
+		f.missed.Add(f.next - r.HighWatermark)
 		f.next = r.HighWatermark
 	}
 }

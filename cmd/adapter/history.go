@@ -21,6 +21,7 @@ import (
 // is called.
 type recorder struct {
 	client  *adapter.Client
+	reader  adapter.Reader // for all reads, so that the polls and the log are at one isolation level
 	started time.Time
 	once    bool // batches are sent idempotently, so a retry does not duplicate them
 
@@ -38,7 +39,10 @@ type consumed struct {
 }
 
 func newRecorder(c *adapter.Client, meta checker.Meta) *recorder {
-	return &recorder{client: c, once: true, started: time.Now(), history: checker.History{Meta: meta}, consumed: map[int32]*consumed{}}
+	return &recorder{
+		client: c, reader: c.Uncommitted(), once: true, started: time.Now(),
+		history: checker.History{Meta: meta}, consumed: map[int32]*consumed{},
+	}
 }
 
 // tick returns the number of the next event in the history, and the time since the start. The
@@ -99,7 +103,7 @@ func (r *recorder) produce(ctx context.Context, topic string, partition int32, l
 func (r *recorder) poll(ctx context.Context, request engine.FetchRequest, timeout time.Duration) (client.FetchResult, error) {
 	op := r.call(r.consumes(&request), checker.Fetch, request.Topic, request.Partition)
 	op.Offset = request.Offset
-	answer, err := r.client.Fetch(ctx, request, timeout)
+	answer, err := r.reader.Fetch(ctx, request, timeout)
 	if err != nil {
 		return answer, err
 	}
@@ -110,7 +114,8 @@ func (r *recorder) poll(ctx context.Context, request engine.FetchRequest, timeou
 }
 
 // fetched returns the records of an answer from an offset on, up to the first error. The marker of a
-// transaction counts as a record, because "sim check" would take its offset for a lost one.
+// transaction counts as a record, because "sim check" would take its offset for a lost one. So does each
+// aborted record that the node has left out.
 func fetched(from int64, batches []byte) (all []checker.FetchedRecord, err error) {
 	for batch, err := range record.Batches(batches) {
 		if err != nil {
@@ -118,6 +123,11 @@ func fetched(from int64, batches []byte) (all []checker.FetchedRecord, err error
 		}
 		if m, ok := record.ParseMarker(batch); ok {
 			all = append(all, checker.FetchedRecord{Offset: record.End(batch) - 1, Value: markerText(m)})
+		}
+		if h, err := record.ParseHeader(batch); err == nil && h.Transactional() && h.Count == 0 {
+			for offset := max(from, h.BaseOffset); offset < h.NextOffset(); offset++ {
+				all = append(all, checker.FetchedRecord{Offset: offset, Value: fmt.Sprintf("(%d is left out)", offset)})
+			}
 		}
 		for rec, err := range record.RecordsFrom(from, batch) {
 			if err != nil {
@@ -174,12 +184,12 @@ func (r *recorder) finish(ctx context.Context, topic string, partitions []int32,
 // deleted.
 func (r *recorder) readBack(ctx context.Context, topic string, partition int32, timeout time.Duration) (checker.Log, error) {
 	log := checker.Log{Topic: topic, Partition: partition}
-	start, err := r.client.ListOffsets(ctx, topic, partition, engine.Earliest, timeout)
+	start, err := r.reader.ListOffsets(ctx, topic, partition, engine.Earliest, timeout)
 	if err = codeError(err, start.Err); err != nil {
 		return log, err
 	}
 	op := r.call(0, checker.ListOffsets, topic, partition)
-	end, err := r.client.ListOffsets(ctx, topic, partition, engine.Latest, timeout)
+	end, err := r.reader.ListOffsets(ctx, topic, partition, engine.Latest, timeout)
 	if err = codeError(err, end.Err); err != nil {
 		return log, err
 	}
@@ -206,7 +216,7 @@ func (r *recorder) readBack(ctx context.Context, topic string, partition int32, 
 func (r *recorder) fetch(ctx context.Context, topic string, partition int32, from int64, timeout time.Duration) ([]checker.FetchedRecord, error) {
 	op := r.call(0, checker.Fetch, topic, partition)
 	op.Offset, op.Linearizable = from, true
-	answer, err := r.client.Fetch(ctx, engine.FetchRequest{
+	answer, err := r.reader.Fetch(ctx, engine.FetchRequest{
 		Topic: topic, Partition: partition, Offset: from, MaxBytes: 1 << 20, Linearizable: true,
 	}, timeout)
 	if err = codeError(err, answer.Err); err != nil {

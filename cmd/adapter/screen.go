@@ -63,15 +63,18 @@ func (s *screen) flush() error {
 	return s.out.Flush()
 }
 
-// show prints the records of the batches, beginning at the offset `next`. It returns the offset
-// after the batches.
-func (s *screen) show(partition int32, next int64, batches []byte, offsets bool) (int64, error) {
+// show prints the records of the batches, from the offset `next` up to, but not including, `stop`. It
+// returns the offset after the batches.
+func (s *screen) show(partition int32, next, stop int64, batches []byte, offsets bool) (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.clear()
 	for r, err := range record.RecordsFrom(next, batches) {
 		if err != nil {
 			return next, err
+		}
+		if r.Offset >= stop {
+			break
 		}
 		if offsets {
 			fmt.Fprintf(s.out, "%d:%d\t", partition, r.Offset)

@@ -66,12 +66,16 @@ func (c *Client) Fetch(request engine.FetchRequest, timeout time.Duration, done 
 // Nodes of the first release cannot search by timestamp, and answer with engine.InvalidRecord. The
 // function `done` is called before the timeout is over.
 func (c *Client) ListOffsets(topic string, partition int32, timestamp int64, timeout time.Duration, done func(ListOffsetsResult)) {
-	op := &call{key: partitionKey{topic, partition}}
+	c.AskOffset(engine.ListOffsetsRequest{Topic: topic, Partition: partition, Timestamp: timestamp}, timeout, done)
+}
+
+// AskOffset is like ListOffsets, but takes a whole request, which may have ReadCommitted. The client ignores
+// request.LeaderEpoch and request.Timeout.
+func (c *Client) AskOffset(request engine.ListOffsetsRequest, timeout time.Duration, done func(ListOffsetsResult)) {
+	request.LeaderEpoch = -1
+	op := &call{key: partitionKey{request.Topic, request.Partition}}
 	op.ask = func(node env.NodeID, limit time.Duration, answer func(reply)) {
-		request := engine.ListOffsetsRequest{
-			Topic: topic, Partition: partition, Timestamp: timestamp, LeaderEpoch: -1,
-			Timeout: serverTimeout(limit),
-		}
+		request.Timeout = serverTimeout(limit)
 		c.conn.ListOffsets(node, request, func(r engine.ListOffsetsResponse, err error) {
 			answer(reply{code: r.Err, leader: r.Leader, epoch: r.LeaderEpoch, err: err, body: r})
 		})

@@ -126,7 +126,7 @@ func (l *Log) ReadCommitted(memory Memory, offset, limit int64, maxBytes int, do
 		}
 		l.findAborted(offset, record.End(batches), func(aborted []Aborted, err error) {
 			if errors.Is(err, ErrDamaged) {
-				if plain := beforeTransactions(batches); len(plain) > 0 {
+				if plain := BeforeTransactions(batches); len(plain) > 0 {
 					finish(plain, nil, nil)
 					return
 				}
@@ -159,6 +159,24 @@ func newAbortedSet(all []Aborted) abortedSet {
 		set[a.ProducerID] = append(set[a.ProducerID], a)
 	}
 	return set
+}
+
+// WithoutAborted takes the results of ReadCommitted, and replaces each aborted batch by one without records,
+// from which a reader still learns the next offset. Markers stay. It does not change its arguments, and
+// returns `batches` itself if no transaction was aborted.
+func WithoutAborted(batches []byte, aborted []Aborted) []byte {
+	if len(aborted) == 0 {
+		return batches
+	}
+	set := newAbortedSet(aborted)
+	out := make([]byte, 0, len(batches))
+	for batch := range record.Batches(batches) { // the reader finds the error in a malformed rest again
+		if h, err := record.ParseHeader(batch); err == nil && !h.Control() && set.hides(&h) {
+			batch = record.Emptied(batch, h.MaxTimestamp)
+		}
+		out = append(out, batch...)
+	}
+	return out
 }
 
 // hides reports whether readers of committed records get nothing from a batch, because it is a marker or

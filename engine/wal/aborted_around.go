@@ -82,8 +82,8 @@ func (r *batchReader) intactMarkers(t *env.Task) []Aborted {
 	return all
 }
 
-// beforeTransactions returns the batches before the first one that has records of a transaction.
-func beforeTransactions(batches []byte) []byte {
+// BeforeTransactions returns the batches before the first one that has records of a transaction.
+func BeforeTransactions(batches []byte) []byte {
 	n := 0
 	for n < len(batches) {
 		h, err := record.ParseHeader(batches[n:])
