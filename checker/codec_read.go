@@ -57,6 +57,7 @@ type decoder struct {
 	n     uint64 // number of the last line that was read, from 1
 	lines uint64 // number of lines that were read and are not blank
 	blank int    // bytes of the blank lines since the last other line
+	seen  int    // bytes of the current line in which split has found no end
 	h     *History
 	done  bool
 }
@@ -64,11 +65,16 @@ type decoder struct {
 // maxBlankBytes limits the blank lines in a row, so that a large file with nothing else is not read to its end.
 const maxBlankBytes = 1 << 20
 
-// split is bufio.ScanLines with that limit.
+// split is bufio.ScanLines with that limit. It searches each byte of a long line only once.
 func (d *decoder) split(data []byte, atEOF bool) (int, []byte, error) {
 	if d.blank > maxBlankBytes {
 		return 0, nil, fmt.Errorf("%w: more than %d bytes of blank lines", ErrMalformed, maxBlankBytes)
 	}
+	if !atEOF && bytes.IndexByte(data[d.seen:], '\n') < 0 {
+		d.seen = len(data)
+		return 0, nil, nil
+	}
+	d.seen = 0
 	return bufio.ScanLines(data, atEOF)
 }
 
