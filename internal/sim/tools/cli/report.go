@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"os"
-
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
@@ -45,11 +43,7 @@ func loadJudged(what, path string, r *explore.Registry) (*explore.Report, error)
 // loadReport reads a report. The parameter `what` is the name of the command that got the path. It is
 // only used in error messages.
 func loadReport(what, path string) (*explore.Report, error) {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return nil, Unreadable(what, path, "sim sweep --report", err)
-	}
-	report, err := explore.ParseReport(b)
+	report, err := explore.ReadReport(path)
 	if err != nil {
 		return nil, Unreadable(what, path, "sim sweep --report", err)
 	}
