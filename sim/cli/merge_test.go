@@ -39,8 +39,8 @@ func TestMergeOfShards(t *testing.T) {
 	if err != nil || merged.Hashes != whole.Hashes || merged.Ops != whole.Ops || merged.Seeds != 12 || !merged.Complete {
 		t.Errorf("%v: merged %v %+v, in one %v %+v", err, merged.Hashes, merged.Ops, whole.Hashes, whole.Ops)
 	}
-	if r = runProgram(t, "flawed", dir, "merge", "1.json"); r.code != cli.Passed {
-		t.Errorf("one that passed: code %d: %s", r.code, r.errors)
+	if r = runProgram(t, "flawed", dir, "merge", "1.json"); r.code != cli.Interrupted {
+		t.Errorf("without the shard that fails: code %d: %s", r.code, r.errors)
 	}
 	r = runProgram(t, "flawed", dir, "merge", "1.json", "whole.json")
 	if r.code != cli.BadInput || r.out != "" || strings.Count(r.errors, "\n") != 1 || !strings.Contains(r.errors, "seed 1 is in two of them") {
@@ -71,7 +71,8 @@ func TestMergeWithoutAllShards(t *testing.T) {
 	if page := string(read(t, filepath.Join(dir, "merged.md"))); !strings.Contains(page, "shard=3/4 (3 runs are missing)") {
 		t.Errorf("the page does not name the missing shard:\n%s", page)
 	}
-	if r = runProgram(t, "flawed", dir, "report", "merged.json"); r.code != cli.Passed || !strings.Contains(r.out, "STOPPED") {
+	r = runProgram(t, "flawed", dir, "report", "merged.json")
+	if r.code != cli.Interrupted || !strings.Contains(r.out, "STOPPED") {
 		t.Errorf("report: code %d: %s", r.code, r.out)
 	}
 	sweep("0") // all seeds of shard 0 fail

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,16 +33,16 @@ func newMerge(r *explore.Registry) *cobra.Command {
 			"in quotes, such as 'out/shard-*.json'.\n\n" +
 			"The causes of the shards are merged, too. With a cluster file, its present known\n" +
 			"failures apply; without one, those that the shards had.\n\n" +
-			"With --shards N the command checks that the reports of all N shards are there. If one\n" +
-			"is missing, or its sweep was interrupted, the merged report says which, and the exit\n" +
-			"code is 130 unless a run failed. With --wait the command first waits for the reports.",
+			"The reports say how many shards there are. If one is missing, or its sweep was\n" +
+			"interrupted, the merged report says which, and the exit code is 130 unless a run\n" +
+			"failed. With --shards N and --wait the command first waits for the reports.",
 		Example: "  sim merge out/shard-*.json -o out/sweep.json\n" +
 			"  sim merge 'out/shard-*.json' --shards 20 --wait 6h -o out/sweep.json",
 		RunE: func(c *cobra.Command, paths []string) error { return f.run(c, r, paths) },
 	}
 	flags := c.Flags()
 	flags.StringVarP(&f.file, "output", "o", "", "save the JSON report in this `FILE`")
-	flags.Uint64Var(&f.shards, "shards", 0, "check that the reports of all `N` shards are there")
+	flags.Uint64Var(&f.shards, "shards", 0, "expect the reports of `N` shards (default: as many as the reports say)")
 	flags.DurationVar(&f.wait, "wait", 0, "wait at most this time, such as 6h, until all shards are complete")
 	f.flags(c)
 	return c
@@ -69,7 +70,7 @@ func (f *mergeFlags) run(c *cobra.Command, r *explore.Registry, paths []string) 
 	if err != nil {
 		return err
 	}
-	f.whole = f.shards > 0 || c.Context().Err() != nil
+	f.whole = true
 	f.conclude(c, r, report)
 	f.write("-o", f.file, report.Write)
 	if text := unevenShards(report); text != "" && f.shards > 0 {
@@ -143,9 +144,9 @@ func (f *mergeFlags) merge(r *explore.Registry, paths []string) (*explore.Report
 		}
 	}
 	merge := explore.Merge
-	if f.shards > 0 {
+	if shards := cmp.Or(f.shards, explore.ShardsOf(reports)); shards > 0 {
 		merge = func(reports ...*explore.Report) (*explore.Report, error) {
-			return explore.MergeShards(f.shards, reports...)
+			return explore.MergeShards(shards, reports...)
 		}
 	}
 	report, err := merge(reports...)

@@ -32,3 +32,17 @@ func MergeShards(of uint64, reports ...*Report) (*Report, error) {
 	}
 	return Merge(all...)
 }
+
+// ShardsOf returns into how many shards the sweep of these reports was divided. It returns 0 if the reports are not
+// shards of one sweep.
+func ShardsOf(reports []*Report) (of uint64) {
+	for _, r := range reports {
+		for _, p := range r.parts() {
+			if p.Shard.Of == 0 || (of != 0 && p.Shard.Of != of) {
+				return 0
+			}
+			of = p.Shard.Of
+		}
+	}
+	return of
+}
