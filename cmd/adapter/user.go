@@ -38,8 +38,8 @@ superUsers in the configuration of the nodes names it.
 }
 
 func userPasswordCommand() *cobra.Command {
-	return passwordCommand("passwd NAME", "Change the password of a user", `Change the password of a user. Kafka clients that have logged in before stay
-connected until their session ends.
+	return passwordCommand("passwd NAME", "Change the password of a user", `Change the password of a user. Clients that have logged in with the old
+password are disconnected at their next request.
 
 `+newPasswordHelp, noUserError, "user %s has a new password")
 }

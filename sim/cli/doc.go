@@ -18,7 +18,7 @@
 //	3    a run was not deterministic, or a replay differed from its recording
 //	4    nothing was proven: no operation succeeded, or a long sweep never
 //	     reached a required probe or has an oracle that could rarely have failed
-//	130  interrupted before anything failed, or sim merge --shards found that
+//	130  interrupted before anything failed, or sim merge or sim report found that
 //	     runs are missing
 //
 // With `sim run --bisect` the codes 2 to 4 become 125, and git bisect then skips the commit. If
