@@ -62,6 +62,7 @@ func (c *Config) idleKeys() (idle []idleKey) {
 	const noLogins = "security.authentication is not required"
 	s := &c.Security
 	note(c.Admin == "" && len(c.AdminNames) > 0, "adminNames", "admin is not set")
+	note(c.Admin == "" && c.OpenConsole, "openConsole", "admin is not set")
 	note(!c.TLS.used() && c.TLS.ClientCertAuth, "tls.clientCertAuth", "the node does not use TLS")
 	note(!c.managed() && s.FirstPassword != "", "security.firstPassword", "a static cluster has no users")
 	note(!c.demandsLogin() && s.FirstPassword == "" && len(s.SuperUsers) > 0, "security.superUsers", noLogins)

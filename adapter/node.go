@@ -120,7 +120,7 @@ func Start(c Config, log *slog.Logger) (*Node, error) {
 	n.disk.OnShortage = n.logShortage
 	n.measureRoom()
 	n.run(&ports)
-	n.warnIfOpen()
+	n.warnOfExceptions()
 	n.logEffects()
 	if err := c.checkRacks(); err != nil {
 		n.log.Warn("the cluster does not learn in which rack a node is", "reason", err)

@@ -26,9 +26,9 @@ import (
 type SecurityConfig struct {
 	// Authentication is "required" or "none". If it is required, clients must log in, and the
 	// access rules decide what each of them may do. With "none", everybody who reaches the ports of
-	// the node may read and change everything. If this key is missing, clients need no login
-	// either, but the address in the setting "kafka" must be a loopback address, so that only Kafka
-	// clients on the same machine can connect. Default: no login.
+	// the node may read and change everything, unless tls.clientCertAuth is set. If this key is
+	// missing, clients need no login either, but each port that other machines can reach must use
+	// TLS, and demands client certificates. Default: no login.
 	Authentication string `yaml:"authentication,omitempty"`
 
 	// SuperUsers are the users that may do everything. They need no access rules. The list should be the
@@ -89,34 +89,17 @@ func (c *Config) checkSecurity() error {
 	return nil
 }
 
-// checkOpenKafka returns an error if Kafka clients on other machines could connect without a login,
-// unless the configuration explicitly allows this.
-func (c *Config) checkOpenKafka() error {
-	for _, l := range c.listeners() {
-		if l.authentication == "" && !input.Loopback(l.listen) {
-			return inputf("%s: %s can be reached from other machines, and everybody there could read and change everything; "+
-				"set security.authentication to required, or to none if you trust the network", l.key, l.listen)
-		}
-	}
-	return nil
-}
-
 // admitsAnonymous reports whether a listener is an exception from the logins that the node demands.
 func (c *Config) admitsAnonymous(l *listener) bool {
 	return c.demandsLogin() && l.authentication == loginNone
 }
 
-// warnIfOpen logs that everybody may use the node, or one of its listeners.
-func (n *Node) warnIfOpen() {
-	if !n.cfg.demandsLogin() && !input.Loopback(n.cfg.Listen) {
-		n.log.Warn("everybody who reaches this address may read and change everything; see security.authentication in the configuration", "listen", n.cfg.Listen)
-	}
+// warnOfExceptions logs which listeners demand less than the other ports of a node with logins.
+func (n *Node) warnOfExceptions() {
 	for _, l := range n.cfg.listeners() {
 		dropsCertificates := n.cfg.TLS.demandsCertificates() && !l.tls.demandsCertificates()
 		switch {
-		case dropsCertificates && !n.cfg.demandsLogin():
-			n.log.Warn("everybody who reaches this listener may read and change everything, because it needs no client certificate, unlike the node's other ports",
-				"listener", l.shown(), "listen", l.listen)
+		case !n.cfg.demandsLogin():
 		case dropsCertificates && !n.cfg.admitsAnonymous(&l):
 			n.log.Warn("a password is enough at this listener, because it needs no client certificate, unlike the node's other ports",
 				"listener", l.shown(), "listen", l.listen)
@@ -244,7 +227,8 @@ func (c *Config) asNode(ctx context.Context) (context.Context, error) {
 type Login = rpc.Login
 
 // WithLogin returns a copy of ctx that contains the login of a user. If Connect, NewAdmin or another
-// function of this package gets the copy, it logs in as this user.
+// function of this package gets the copy, it logs in as this user. It sends the password to another
+// machine only with TLS (see WithTLS), unless Login.Unencrypted is set.
 func WithLogin(ctx context.Context, l Login) context.Context { return rpc.WithLogin(ctx, l) }
 
 // loginError explains that a node has refused a request because the login was missing or wrong.

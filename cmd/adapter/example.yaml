@@ -204,9 +204,9 @@ topics:
 security:
   # "required" or "none". If it is required, clients must log in, and the access rules decide what
   # each of them may do. With "none", everybody who reaches the ports of the node may read and
-  # change everything. If this key is missing, clients need no login either, but the address in the
-  # setting "kafka" must be a loopback address, so that only Kafka clients on the same machine can
-  # connect.
+  # change everything, unless tls.clientCertAuth is set. If this key is missing, clients need no
+  # login either, but each port that other machines can reach must use TLS, and demands client
+  # certificates.
   # Default: no login.
   #authentication: none
 
