@@ -44,7 +44,8 @@ var (
 	peerAway = regexp.MustCompile(`\bE(?:CONNREFUSED|CONNRESET|HOSTUNREACH|NETUNREACH|TIMEDOUT|NOTFOUND|AI_AGAIN)\b|` +
 		`(?:Connect\w*|Timeout|UnknownHost)(?:Error|Exception)\b|gaierror|` +
 		`(?i:connection (?:refused|reset)|timed out|no route to host|is unreachable|name resolution|` +
-		`service not known|(?:could not|cannot|can't) connect|is starting up|closed the connection)`)
+		`service not known|(?:could not|cannot|can't) connect|closed the connection|` +
+		`connection to server at|the database system is)`)
 )
 
 var dialects = []dialect{
