@@ -21,8 +21,8 @@ import (
 // Commands wait while the leaders save their states, but not for w. The node keeps all encoded states in memory until
 // they are written. If Backup returns an error, Restore refuses what it has written.
 //
-// If w is an [os.File], Backup first takes all access to it from other users. Create a file that is behind another
-// writer with the mode 0600.
+// If w is an [os.File], Backup first takes all access to it from other users, and syncs it in the end. Create a
+// file that is behind another writer with the mode 0600, and sync it yourself.
 func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
 	return n.inner.Backup(ctx, w)
 }

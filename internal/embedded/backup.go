@@ -36,7 +36,7 @@ func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
 			return err
 		}
 		if b != nil {
-			if err := b.Write(w); err != nil {
+			if err := writeDurably(b, w); err != nil {
 				return fmt.Errorf("lockstep: write the backup: %w", err)
 			}
 			return nil
@@ -46,6 +46,18 @@ func (n *Node[S, C, R]) Backup(ctx context.Context, w io.Writer) error {
 			return endedWhile(ctx, "the states have changed during each attempt to read them at one moment")
 		}
 	}
+}
+
+// writeDurably writes a backup, and syncs it if w is a regular file.
+func writeDurably(b *backup.Backup, w io.Writer) error {
+	f, isFile := w.(*os.File)
+	if err := b.Write(w); err != nil || !isFile {
+		return err
+	}
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	return f.Sync()
 }
 
 // These limit how long commands wait for a backup, in its first attempt and in later ones. They only wait that long if
