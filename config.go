@@ -55,12 +55,6 @@ type Config struct {
 	// more. Default: 0.
 	Version int
 
-	// StopOnDifference says what happens when the nodes find that their copies of a state differ, for example
-	// because Apply reads a clock. They always report it in their logs, in their metrics and to "adapter status".
-	// With this field, the state also takes no more requests, until an operator has chosen one copy with
-	// "adapter partition choose". Set it on all nodes or on none. Default: the state goes on.
-	StopOnDifference bool
-
 	// TLS encrypts the connections between the nodes, and admits only nodes and administrators that have a
 	// certificate of its authority. A node that other machines can reach needs either TLS or TrustNetwork.
 	// Default: connections are not encrypted.

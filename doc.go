@@ -29,7 +29,7 @@
 // The result and the new state must depend only on the state and the command. A clock, random numbers, the
 // order of a map, goroutines and the name of the machine differ between the copies. If Apply needs the time
 // or a random number, put it into the command. Package simtest finds mistakes of this kind. Live nodes compare
-// their copies all the time, and report if they differ (see Config.StopOnDifference).
+// their copies all the time, and stop a state whose copies differ (see [ErrCopiesDiffer]).
 //
 // # Errors
 //

@@ -14,6 +14,14 @@ var (
 	// repetition was not applied, and another call does not help: read the state instead. It always comes with ErrOutcomeUnknown.
 	ErrForgotten = replicated.ErrForgotten
 
+	// ErrIDReused means that ProposeOnce has not applied a command, because its id was used for another one.
+	ErrIDReused = replicated.ErrIDReused
+
+	// ErrCopiesDiffer means that a state has stopped, because the nodes have found that their copies of it differ, for
+	// example since Apply reads a clock. It takes no requests until an operator has chosen one copy with "adapter
+	// partition choose". The request has had no effect, unless the error is also ErrOutcomeUnknown.
+	ErrCopiesDiffer = embedded.ErrCopiesDiffer
+
 	// ErrStopped means that the node was stopped. The request has had no effect, unless the error is also
 	// ErrOutcomeUnknown.
 	ErrStopped = embedded.ErrStopped

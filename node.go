@@ -28,7 +28,6 @@ func Start[S State[C, R], C, R any](ctx context.Context, cfg Config, newState fu
 	if err != nil {
 		return nil, fmt.Errorf("lockstep: %w", err)
 	}
-	kind.StopOnDifference = cfg.StopOnDifference
 	c, err := cfg.adapter()
 	if err != nil {
 		return nil, fmt.Errorf("lockstep: %w", err)
@@ -78,13 +77,16 @@ func (n *Node[S, C, R]) Propose(ctx context.Context, key string, command C) (res
 // first result, also from another process or after a restart. So ProposeOnce repeats the command by itself
 // until it is certain that it was applied, or until ctx ends.
 //
-// Each state remembers the last 65,536 ids that were used. It keeps results of up to 256 bytes for as long, and the
-// last 16 MiB of larger ones. If a repetition comes too late for its result, or cannot be told from a new command,
+// A state remembers an id for at least a minute after its last use, and the last 65,536 ids however old they are.
+// While it has 1,200,000, new ids wait, which takes more than 10,000 a second. It keeps results of up to 256 bytes as
+// long as their ids, and the last 16 MiB of larger ones.
+//
+// If a repetition comes too late for its result, or cannot be told from a new command,
 // it is not applied, and the error matches ErrOutcomeUnknown and ErrForgotten. This covers the repetitions within
 // a call, and calls on the same node after ErrOutcomeUnknown. Any other call with a forgotten id is a new command.
 //
-// If the id was used for another command, this one is dropped, and gets the result of the other one. The nodes
-// count and log that. docs/replicate/once.md has the details.
+// If the id was used for another command, this one is not applied, and the error matches ErrIDReused. So a repetition
+// must not have a newer time in it. docs/replicate/once.md has the details.
 func (n *Node[S, C, R]) ProposeOnce(ctx context.Context, key, id string, command C) (result R, err error) {
 	return n.inner.ProposeOnce(ctx, key, id, command)
 }
@@ -110,6 +112,13 @@ func (n *Node[S, C, R]) Read(ctx context.Context, key string, f func(S) error) e
 // the one that it has fetched last.
 func (n *Node[S, C, R]) ReadStale(ctx context.Context, key string, f func(S) error) error {
 	return n.inner.ReadStale(ctx, key, f)
+}
+
+// ReadStopped calls f with this node's copy of a state that has stopped (see [ErrCopiesDiffer]), so that you can decide
+// which copy to keep. The copies may have stopped after different commands. The rules for the function of Read apply.
+// It returns an error if this node has no stopped copy.
+func (n *Node[S, C, R]) ReadStopped(ctx context.Context, key string, f func(S) error) error {
+	return n.inner.ReadStopped(ctx, key, f)
 }
 
 // WaitUntil returns nil when the condition holds for the state, or an error when ctx ends or the node stops. It

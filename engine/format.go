@@ -159,7 +159,7 @@ func newMachine(cfg *Config, spec MachineSpec, log wal.Config) machine.StateMach
 	}
 	if spec.Partition.Groups {
 		return memstate.New(spec.Env, spec.Tasks, memstate.Config[*groups.State]{
-			Dir: spec.Dir, New: groups.NewState, OnRepaired: log.OnRepaired,
+			Dir: spec.Dir, New: groups.NewState, OnRepaired: log.OnRepaired, GoOnAfterDifference: true,
 		}, spec.Fail)
 	}
 	if cfg.NewMachine != nil {

@@ -16,7 +16,7 @@ type clusterState struct{ machine *metadata.Machine }
 // the same on all nodes even if their configurations differ.
 func newStateMachine(cfg *Config, spec MachineSpec, onRepaired func(wal.Repaired)) machine.StateMachine {
 	return memstate.New(spec.Env, spec.Tasks, memstate.Config[*clusterState]{
-		Dir: spec.Dir,
+		Dir: spec.Dir, GoOnAfterDifference: true, // without the metadata, no operator could choose a replica
 		New: func() *clusterState {
 			s, err := metadata.New(metadata.Genesis{Cluster: cfg.Cluster})
 			if err != nil {

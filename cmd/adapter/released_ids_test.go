@@ -56,7 +56,7 @@ func TestReleasedIDsAreForgottenAlike(t *testing.T) {
 }
 
 // TestReleasedIDsAreKept checks that today's version and the releases with format 2 read each other's states and
-// commands, in which large results do not push an id out.
+// commands until the last node is upgraded. Then the ids of the release are kept for a time, also across restarts.
 func TestReleasedIDsAreKept(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
@@ -70,7 +70,7 @@ func idsAreKept(t *testing.T, release string) {
 	today := buildProgram(t, "payments", "../..")
 	c := payments{startPrograms(t, old)}
 	c.awaitEqualCopies()
-	for step, next := range []string{today, old} {
+	for step, next := range []string{today, old, today} {
 		id := fmt.Sprint("step ", step)
 		for node := range c.processes {
 			c.pay(node, id, 1)
@@ -78,13 +78,26 @@ func idsAreKept(t *testing.T, release string) {
 		c.largeResults(1, id)
 		c.replace(next, os.Interrupt, 0) // it reads the saved state
 		c.pay(0, id+", mixed", 1)
-		c.replace(next, os.Kill, 1, 2) // they apply the entries of their journals
+		c.replace(next, os.Kill, 1) // it applies the entries of its journal
 		for node := range c.processes {
 			c.pay(node, id, 1)
 			c.pay(node, id+", mixed", 1)
 		}
 		c.awaitEqualCopies()
 	}
+	c.replace(today, os.Kill, 2)
+	for node := range c.processes { // the leader has heard all others, so its call begins the new rules
+		c.pay(node, "upgraded", 1)
+	}
+	c.pay(0, "step 0", 1)
+	c.ask(1, "load?id=many&count=70000")
+	c.replace(today, os.Interrupt, 0)
+	c.replace(today, os.Kill, 1)
+	for node := range c.processes {
+		c.pay(node, "step 0", 1)
+		c.pay(node, "upgraded", 1)
+	}
+	c.awaitEqualCopies()
 }
 
 // payments is a cluster of the program testdata/payments.

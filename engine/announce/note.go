@@ -70,6 +70,9 @@ const (
 	RevisedCommands
 	// ClockSteps means that the program announces Note.Step.
 	ClockSteps
+	// TimedIDs means that the program keeps the ids of a user's commands for a time, and refuses an id that was used
+	// for another command (package internal/replicated).
+	TimedIDs
 
 	featureCount
 )

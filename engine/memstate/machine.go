@@ -39,9 +39,9 @@ type Config[S State] struct {
 	// Version must grow when State.Fingerprint or State.Save gives other results for the same state. Replicas
 	// are only compared if they have the same Version, and if their types have the same fields.
 	Version uint64
-	// StopOnDifference stops all replicas of a state when two of them differ, until an operator has chosen
-	// one. By default, the difference is reported, and the replicas go on.
-	StopOnDifference bool
+	// GoOnAfterDifference lets replicas that differ go on, so that they give different answers. The difference is
+	// only reported. By default, all replicas stop until an operator has chosen one.
+	GoOnAfterDifference bool
 }
 
 // Machine keeps one State durable and equal on all replicas. All methods must be called on the
@@ -74,7 +74,8 @@ type Machine[S State] struct {
 // the Machine completes after that. An engine.MachineSpec has the right values for `e`, `tasks`,
 // `fail` and cfg.Dir.
 func New[S State](e env.Env, tasks *env.Tasks, cfg Config[S], fail func(error)) *Machine[S] {
-	m := &Machine[S]{store: store{fail: fail, onRepaired: cfg.OnRepaired}, fresh: cfg.New, version: cfg.Version, stops: cfg.StopOnDifference}
+	m := &Machine[S]{store: store{fail: fail, onRepaired: cfg.OnRepaired}, fresh: cfg.New, version: cfg.Version}
+	m.stops = !cfg.GoOnAfterDifference
 	m.stream, m.keptBytes, m.concurrent = cfg.Stream, cmp.Or(cfg.KeptBytes, pieceBytes), cfg.Background != nil
 	if m.background = cfg.Background; m.background == nil {
 		m.background = m.inBackground

@@ -91,7 +91,7 @@ func (q *Queue) Waiting() (texts []string) {
 type Node = lockstep.Node[*Queue, Command, Job]
 
 // Submit adds a job once, even if it has to repeat the request. The id is chosen by the caller, such as the
-// number of an order.
+// number of an order. If it was used for another text, the error matches lockstep.ErrIDReused.
 func Submit(ctx context.Context, node *Node, id, text string) error {
 	_, err := node.ProposeOnce(ctx, "", id, Command{Add: &Add{text}})
 	return err

@@ -15,6 +15,7 @@ var (
 	ErrStopped        = errors.New("lockstep: the node has stopped")
 	ErrTooLarge       = errors.New("lockstep: the command is too large")
 	ErrCannotServe    = errors.New("lockstep: the node cannot serve")
+	ErrCopiesDiffer   = errors.New("lockstep: the copies of the state differ")
 )
 
 // endedWhile returns the error for a request whose context has ended. The text says why the request was not
@@ -26,9 +27,17 @@ func endedWhile(ctx context.Context, why string) error {
 	return fmt.Errorf("lockstep: %w: %s", context.Cause(ctx), why)
 }
 
+// copiesDiffer returns the error for a request to a state that has stopped.
+func copiesDiffer(partition uint32) error {
+	return fmt.Errorf("%w, so it has stopped; make Apply deterministic, look at each copy with Node.ReadStopped, "+
+		`and keep one with "adapter partition choose %s %d NODE --server ADDRESS", where ADDRESS is in Config.Nodes`,
+		ErrCopiesDiffer, replicated.Topic, partition)
+}
+
 func explainAnswer(a replicated.Answer) string {
-	if a.Differs {
-		return `the copies of the state differ, and it has stopped (Config.StopOnDifference); "adapter status" says what to do`
+	if a.NoRoom {
+		return "the state has no room for a new id until older ones have been kept for a minute; " +
+			"more states (Config.Partitions) take more ids"
 	}
 	if a.Held {
 		return "earlier commands wait for a slow read or save of the state on this node"
@@ -40,7 +49,8 @@ func explainAnswer(a replicated.Answer) string {
 func explain(c engine.Code) string {
 	switch c {
 	case engine.LeaderNotAvailable, engine.NotLeaderOrFollower, engine.NotEnoughReplicas, engine.RequestTimedOut:
-		return "no node leads the state; a majority of the nodes that have it must run"
+		return "no node leads the state; a majority of the nodes that have it must run, " +
+			`and their copies must not differ; "adapter status" says what to do`
 	case engine.ThrottlingQuotaExceeded:
 		return "the node has too many requests"
 	case engine.KafkaStorageError:

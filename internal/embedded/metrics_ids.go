@@ -61,7 +61,8 @@ func (m *idMeter) reuse(id string) {
 		return
 	}
 	// The event loop must not wait for the program's logger.
-	go m.log.Warn("an id of ProposeOnce was used again for another command, which is dropped and gets the first result; give each command an id of its own",
+	go m.log.Warn("an id of ProposeOnce was used again for another command, "+
+		"which was not applied; give each command an id of its own",
 		"id", fmt.Sprintf("%.200s", id), "notLogged", m.unlogged)
 	m.logged = time.Now()
 	m.unlogged = 0

@@ -35,11 +35,11 @@ func Attach[S replicated.State[C, R], C, R any](kind *replicated.Kind[S, C, R], 
 func (n *Node[S, C, R]) Propose(ctx context.Context, key string, command C) (result R, err error) {
 	began := n.proposals.begin()
 	defer func() { n.proposals.end(began, err) }()
-	entry, err := n.encode("", command)
+	call, err := n.encode("", command)
 	if err != nil {
 		return result, err
 	}
-	return n.propose(ctx, key, command, entry, nil)
+	return n.propose(ctx, key, command, call)
 }
 
 // ProposeOnce replicates a command with an id, and repeats it until its outcome is known.
@@ -49,7 +49,7 @@ func (n *Node[S, C, R]) ProposeOnce(ctx context.Context, key, id string, command
 	}
 	began := n.proposals.begin()
 	defer func() { n.proposals.end(began, err) }()
-	entry, err := n.encode(id, command)
+	call, err := n.encode(id, command)
 	if err != nil {
 		return result, err
 	}
@@ -58,40 +58,44 @@ func (n *Node[S, C, R]) ProposeOnce(ctx context.Context, key, id string, command
 		return result, err
 	}
 	doubted := doubtID{group, replicated.KeyOf(id)}
-	result, err = n.propose(ctx, key, command, entry, n.doubts.begin(doubted))
+	call.Tries = n.doubts.begin(doubted)
+	result, err = n.propose(ctx, key, command, call)
 	n.doubts.end(doubted, outcomeOf(err))
 	return result, err
 }
 
-// encode returns the log entry for a command. The id is empty if the command has none.
-func (n *Node[S, C, R]) encode(id string, command C) ([]byte, error) {
-	entry, err := n.kind.Command(id, command)
-	if err != nil {
-		return nil, fmt.Errorf("lockstep: the command cannot be encoded: %w", err)
+// encode returns a call without its attempts. The id is empty if the command has none.
+func (n *Node[S, C, R]) encode(id string, command C) (call replicated.Call, err error) {
+	if call.Entry, err = n.kind.Command(id, command); err != nil {
+		return call, fmt.Errorf("lockstep: the command cannot be encoded: %w", err)
 	}
-	return entry, n.kind.CheckOwn(entry)
+	if id == "" {
+		return call, n.kind.CheckOwn(call.Entry)
+	}
+	call.Content, err = n.kind.Content(call.Entry, command)
+	return call, err
 }
 
-// propose replicates the entry of a command. If the command has no id, tries is nil, and an attempt that may have been
-// applied is the last one.
-func (n *Node[S, C, R]) propose(ctx context.Context, key string, command C, entry []byte, tries *replicated.Attempts) (result R, err error) {
+// propose replicates a command. If it has no id, call.Tries is nil, and an attempt that may have been applied is the
+// last one.
+func (n *Node[S, C, R]) propose(ctx context.Context, key string, cmd C, call replicated.Call) (result R, err error) {
 	var unreadable refusals
 	doubt := false
 	a, err := n.ask(ctx, key, request{
 		serve: func(e *engine.Node, g env.GroupID, timeout time.Duration, done func(replicated.Answer)) {
-			if a, refused := n.kind.Unreadable(e, entry); refused {
+			if a, refused := n.kind.Unreadable(e, call.Entry); refused {
 				done(a)
-			} else if tries != nil {
-				n.kind.ProposeOnce(e, g, entry, tries, timeout, done)
+			} else if call.Tries != nil {
+				n.kind.ProposeOnce(e, g, call, timeout, done)
 			} else {
-				n.kind.Propose(e, g, entry, timeout, done)
+				n.kind.Propose(e, g, call.Entry, timeout, done)
 			}
 		},
 		again: func(a replicated.Answer) bool {
 			doubt = doubt || a.Unknown
-			return !unreadable.final(a) && (!a.Unknown || tries != nil)
+			return !unreadable.final(a) && (!a.Unknown || call.Tries != nil)
 		},
-		text:   func() string { return fmt.Sprintf("%+v", command) },
+		text:   func() string { return fmt.Sprintf("%+v", cmd) },
 		result: func(a replicated.Answer) (string, bool) { return n.kind.ResultText(a.Result) },
 	})
 	if (a.Code == engine.InvalidRecord && a.Err != nil) || (err != nil && !a.Unknown && unreadable.last != nil) {
@@ -107,7 +111,7 @@ func (n *Node[S, C, R]) propose(ctx context.Context, key string, command C, entr
 	}
 	result, err = n.kind.Result(a.Result)
 	switch _, refused := errors.AsType[*replicated.Refusal](err); {
-	case err == nil, refused:
+	case err == nil, refused, errors.Is(err, replicated.ErrIDReused):
 		return result, err
 	case errors.Is(err, replicated.ErrForgotten):
 		return result, fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)
@@ -126,10 +130,11 @@ func (n *Node[S, C, R]) Read(ctx context.Context, key string, f func(S) error) e
 }
 
 // attemptTime limits one attempt to carry out a request, and retryPause is the pause after an attempt that
-// certainly had no effect.
+// certainly had no effect. An id for which there is no room waits for seconds, and pauses for roomPause.
 const (
 	attemptTime = 10 * time.Second
 	retryPause  = 10 * time.Millisecond
+	roomPause   = 250 * time.Millisecond
 )
 
 // request is a request for a state. Its function serve runs on the event loop of a node, and again decides
@@ -172,8 +177,12 @@ func (n *Node[S, C, R]) ask(ctx context.Context, key string, r request) (a repli
 			return a, err
 		case ctx.Err() != nil:
 			return a, endedWhile(ctx, why)
+		case a.Differs:
+			return a, copiesDiffer(partitionOf(key, len(*n.groups.Load())))
 		case !r.again(a):
 			return a, err
+		case a.NoRoom:
+			_ = pause(ctx, roomPause)
 		}
 		_ = pause(ctx, retryPause)
 	}

@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"time"
 
@@ -48,6 +49,19 @@ func (n *Node[S, C, R]) staleView(ctx context.Context, key string) (view[S], err
 		return last, nil
 	}
 	return v, nil
+}
+
+// ReadStopped calls f with this node's copy of a state that has stopped, because its copies differ.
+func (n *Node[S, C, R]) ReadStopped(ctx context.Context, key string, f func(S) error) error {
+	a, err := n.ask(ctx, key, reading("a read of a stopped copy", n.kind.ReadStopped))
+	if err != nil {
+		return err
+	}
+	s, stopped := a.State.(S)
+	if !stopped {
+		return errors.New(`lockstep: this node has no stopped copy of the state; "adapter status" lists the copies`)
+	}
+	return view[S]{state: s, release: a.Release}.use(f)
 }
 
 // WaitUntil calls the condition after each change of the state, until it holds.

@@ -24,6 +24,7 @@ type Config struct {
 func Start[S replicated.State[C, R], C, R any](ctx context.Context, cfg Config, kind *replicated.Kind[S, C, R]) (*Node[S, C, R], error) {
 	kind.Warn = warnOfFields(cfg.Log, kind.Warnings())
 	kind.Live = goroutines(cfg.Log)
+	kind.BindDigests(programSum)
 	c := cfg.Adapter
 	c.NewMachine = kind.NewMachine
 	if err := c.Validate(); err != nil {
@@ -62,7 +63,7 @@ func Start[S replicated.State[C, R], C, R any](ctx context.Context, cfg Config, 
 	return n, nil
 }
 
-// tend lets new rules begin in each state, and updates the metrics of its ids, until the node ends.
+// tend lets new rules begin and ids age in each state, and updates the metrics of its ids, until the node ends.
 func (n *Node[S, C, R]) tend(meter *idMeter) {
 	l := n.live
 	groups, err := l.Groups(l.ctx)
@@ -75,7 +76,7 @@ func (n *Node[S, C, R]) tend(meter *idMeter) {
 	l.eachSecond(func(running *adapter.Node) {
 		running.Do(func(e *engine.Node) {
 			for partition, g := range groups {
-				n.kind.Upgrade(e, g)
+				n.kind.Tend(e, g)
 				ids, reach, hasCopy := n.kind.Remembered(e, g)
 				meter.show(partition, ids, reach, hasCopy)
 			}

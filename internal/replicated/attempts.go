@@ -14,12 +14,21 @@ type Attempts struct {
 	open      int    // attempts that may have been applied, or may still be
 	unstamped int    // those of them that had no stamp
 	turned    uint64 // index of the last attempt that the state has turned away for its stamp; 0 if there was none
+	timed     bool   // the state has said that it takes only timed commands
+}
+
+// Call is a command with an id.
+type Call struct {
+	Entry   []byte // see Kind.Command
+	Content uint64 // see Kind.Content
+	Tries   *Attempts
 }
 
 // ProposeOnce makes one more attempt to replicate the entry of a command with an id. If Answer.Code is an error, the
 // caller may try again with the same Attempts. It must be called on the node's event loop.
-func (k *Kind[S, C, R]) ProposeOnce(n *engine.Node, g env.GroupID, entry []byte, tries *Attempts, timeout time.Duration, done func(Answer)) {
-	send := func() { k.attempt(n, g, entry, tries, timeout, done) }
+func (k *Kind[S, C, R]) ProposeOnce(n *engine.Node, g env.GroupID, c Call, timeout time.Duration, done func(Answer)) {
+	tries := c.Tries
+	send := func() { k.attempt(n, g, c, timeout, done) }
 	sendSince := func(index uint64) {
 		if tries.open == 0 {
 			tries.since = max(index, tries.turned)
@@ -28,7 +37,7 @@ func (k *Kind[S, C, R]) ProposeOnce(n *engine.Node, g env.GroupID, entry []byte,
 	}
 	switch m := k.serving(n, g); {
 	case tries.unstamped > 0:
-		k.lookUp(n, g, entry, tries.since, timeout, send, done)
+		k.lookUp(n, g, c, timeout, send, done)
 	case tries.open > 0:
 		send()
 	case m != nil:
@@ -52,18 +61,35 @@ func (k *Kind[S, C, R]) serving(n *engine.Node, g env.GroupID) *Machine[S, C, R]
 	return nil
 }
 
-// attempt proposes the entry, with a stamp if all nodes can read one.
-func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, entry []byte, tries *Attempts, timeout time.Duration, done func(Answer)) {
-	entry = k.forAllNodes(n, g, entry)
+// attempt proposes the entry in the newest form that all nodes can read.
+func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, c Call, timeout time.Duration, done func(Answer)) {
+	if k.Live == nil { // a live node calls Tend
+		k.keepTime(n, g)
+	}
+	tries := c.Tries
+	entry := k.forAllNodes(n, g, c.Entry)
 	m := k.serving(n, g)
-	stamped := m != nil && m.State().once.stamped || tries.turned > 0 || n.EveryNodeKnows(announce.Stamps)
-	if stamped {
-		entry = stamp{since: tries.since, repeated: tries.open > 0}.onto(entry)
+	if id, _ := cut(entry[1:]); m != nil && m.State().once.hasNoRoom() && m.State().once.find(id) == nil {
+		done(Answer{Code: engine.ThrottlingQuotaExceeded, NoRoom: true, Group: g}) // so waiting adds nothing to the log
+		return
+	}
+	st := stamp{since: tries.since, repeated: tries.open > 0}
+	stamped := true
+	switch {
+	case (m != nil && m.State().once.timed) || tries.timed || n.EveryNodeKnows(announce.TimedIDs):
+		entry = st.timedOnto(entry, c.Content)
+	case (m != nil && m.State().once.stamped) || tries.turned > 0 || n.EveryNodeKnows(announce.Stamps):
+		entry = st.onto(entry)
+	default:
+		stamped = false
 	}
 	tries.count(stamped, 1)
 	execute(n, g, entry, timeout, func(a Answer) {
-		if a.Code == engine.None && len(a.Result) == 0 {
-			tries.turned, a.Code = a.Index, engine.ThrottlingQuotaExceeded
+		if a.Code == engine.None && (len(a.Result) == 0 || a.Result[0] == noRoom || a.Result[0] == notTimed) {
+			tries.turned = a.Index
+			tries.timed = tries.timed || len(a.Result) > 0
+			a.NoRoom = len(a.Result) > 0 && a.Result[0] == noRoom
+			a.Code = engine.ThrottlingQuotaExceeded
 		}
 		if a.Code != engine.None && !a.Unknown {
 			tries.count(stamped, -1)
@@ -81,14 +107,19 @@ func (tries *Attempts) count(stamped bool, by int) {
 
 // lookUp does on this node what a stamp would do in the state, after an attempt without one has got no answer. It calls
 // `repeat` if the command was certainly not applied so far, and otherwise `done`.
-func (k *Kind[S, C, R]) lookUp(n *engine.Node, g env.GroupID, entry []byte, since uint64, timeout time.Duration, repeat func(), done func(Answer)) {
+func (k *Kind[S, C, R]) lookUp(
+	n *engine.Node, g env.GroupID, c Call, timeout time.Duration, repeat func(), done func(Answer),
+) {
+	since := c.Tries.since
 	k.readOnce(n, g, timeout, func(o *once, a Answer) {
 		if o == nil {
 			done(a)
 			return
 		}
-		id, _ := cut(entry[1:])
+		id, command := cut(c.Entry[1:])
 		switch u := o.find(id); {
+		case u != nil && o.timed && k.isOther(u, command, c.Content):
+			a.Result = []byte{idReused}
 		case u != nil:
 			a.Result = u.result
 		case o.isLossy() && a.Index > since+uint64(o.order.Len()):

@@ -109,7 +109,7 @@ func (m *Machine[S, C, R]) Fingerprint() uint64 {
 	for u := range s.once.all {
 		ids = appendText(ids, u.key)
 	}
-	return stable.Sum(ids) + s.kind.digest(new(digester), s.user, s.rules).Sum
+	return stable.Sum(ids) + s.once.ticks + s.kind.digest(new(digester), s.user, s.rules).Sum
 }
 
 // WithVersion returns a copy of k for a program that knows the given version of the rules.

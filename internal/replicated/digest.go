@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/stable"
 )
 
-// A digest covers the version of the rules and the user's state. It leaves out the remembered results of
+// A digest covers the version of the rules, the user's state and the remembered ids. It leaves out the results of
 // commands: they contain the texts of errors, which another version of the program may have worded differently.
 
 // digestFormat changes when digests are computed in another way.
@@ -24,35 +24,45 @@ const (
 	byNothing
 )
 
-// To notice that, a replica encodes a small state several times. It encodes a large one twice, whenever it
-// has doubled in size.
+// To notice that, a replica encodes a small state several times. A map of two entries keeps its order in seven of
+// eight encodings, so it takes many. A large state is encoded twice.
 const (
-	maxEncodings = 32
-	smallBytes   = 256 << 10
+	maxEncodings = 128
+	smallBytes   = 2 << 20
 )
 
 // digester sums up the states of one replica. It makes one digest at a time, perhaps in the background.
 type digester struct {
-	method       method
-	checkedBytes int // size of the largest state that was encoded twice
-	lastBytes    int // size of the last state
+	method    method
+	lastBytes int // size of the last state
 }
 
 // Digest implements machine.Comparer.
 func (m *Machine[S, C, R]) Digest(done func(machine.Digest)) {
 	s := m.State()
 	rules := s.rules
+	ids := s.once.digest()
 	_, changes := any(s.user).(fingerprinter) // Fingerprint may change the state, for example to keep its result
 	s.freeze(changes, func() {}, func(user func() S, end func()) {
 		var d machine.Digest
 		m.access.background(func() {
 			defer func() { _ = recover() }() // of the method Snapshot
 			d = s.kind.digest(&m.digester, user(), rules)
+			d.Sum += ids
 		}, func() {
 			end()
 			done(d)
 		})
 	})
+}
+
+// BindDigests lets a state be compared only between nodes with the same executable, if the user's methods decide its
+// digest. Another build may compute other sums for equal states, which would stop them. The function `program` returns
+// a checksum of the executable.
+func (k *Kind[S, C, R]) BindDigests(program func() uint64) {
+	if _, fingerprints := any(*new(S)).(fingerprinter); fingerprints || k.own || k.compared.CallsUser() {
+		k.shape = stable.Shape[S](digestFormat, uint64(k.version), program())
+	}
 }
 
 // digest sums up a state. If the user's code panics, there is no digest, because a comparison must not end a
@@ -91,10 +101,7 @@ func (d *digester) sum(doubt bool, encode func(dst []byte) (b []byte, summedByte
 	first, size := encode(make([]byte, 0, d.lastBytes+d.lastBytes/8))
 	d.lastBytes = len(first)
 	size += len(first)
-	encodings := min(smallBytes/size, maxEncodings)
-	if size > 2*d.checkedBytes {
-		d.checkedBytes, encodings = size, max(encodings, 2)
-	}
+	encodings := max(min(smallBytes/size, maxEncodings), 2)
 	var again []byte
 	for i := 1; i < encodings && doubt; i++ {
 		again, _ = encode(again[:0])

@@ -107,6 +107,22 @@ func TestOtherProgramsAreNotCompared(t *testing.T) {
 	}
 }
 
+func TestOwnMethodsAreComparedOnlyWithinOneExecutable(t *testing.T) {
+	own := func(program uint64) uint64 {
+		k := kindOf(t, func() *cached { return new(cached) }, 0)
+		k.BindDigests(func() uint64 { return program })
+		return digestOf(k, &cached{value: 1}).Version
+	}
+	if first := own(1); first != own(1) || first == own(2) {
+		t.Error("the version of a digest by Fingerprint does not follow the executable")
+	}
+	k := kindOf(t, newOffice, 0)
+	before := digestOf(k, newOffice())
+	if k.BindDigests(func() uint64 { return 1 }); digestOf(k, newOffice()) != before {
+		t.Error("a plain state is not compared with that of another executable")
+	}
+}
+
 // gobbed writes its map in a random order.
 type gobbed struct{ values map[int]string }
 

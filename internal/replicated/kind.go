@@ -38,6 +38,7 @@ type Kind[S State[C, R], C, R any] struct {
 	states   *stable.Codec[S]
 	compared *stable.Codec[S] // for digests
 	commands *stable.Codec[C]
+	contents *stable.Codec[C] // for Content
 	results  *stable.Codec[R]
 	shape    uint64 // copies are compared only if this number is equal
 	own      bool   // the state encodes itself
@@ -49,9 +50,6 @@ type Kind[S State[C, R], C, R any] struct {
 
 	// Warn is called, on any goroutine, with a text about a field that is not kept as it is. It may be nil.
 	Warn func(text string)
-
-	// StopOnDifference is lockstep.Config.StopOnDifference.
-	StopOnDifference bool
 
 	// Peers is what the node knows about the commands that other nodes can read. It is nil in a simulation with only one
 	// version of the program.
@@ -92,6 +90,7 @@ func NewKind[S State[C, R], C, R any](fresh func() S, version int) (*Kind[S, C, 
 	if k.commands, err = stable.New[C](); err != nil {
 		return nil, fmt.Errorf("the commands cannot be replicated: %w", err)
 	}
+	k.contents, _ = stable.NewComparing[C]() // it refuses the same types
 	if k.results, err = stable.New[R](); err != nil {
 		return nil, fmt.Errorf("the results of commands cannot be sent to other nodes: %w", err)
 	}
@@ -102,8 +101,9 @@ func NewKind[S State[C, R], C, R any](fresh func() S, version int) (*Kind[S, C, 
 func (k *Kind[S, C, R]) NewMachine(s engine.MachineSpec) machine.StateMachine {
 	m := &Machine[S, C, R]{group: s.Partition.Group, live: k.Live, access: newAccess(s.Env.Clock, k.Live)}
 	c := memstate.Config[*state[S, C, R]]{
-		Dir: s.Dir, New: func() *state[S, C, R] { return k.newState(m.access) }, StopOnDifference: k.StopOnDifference,
+		Dir: s.Dir, New: func() *state[S, C, R] { return k.newState(m.access) },
 		Stream: (*state[S, C, R]).stream, KeptBytes: simulatedKeptBytes,
+		GoOnAfterDifference: k.Live == nil, // a simulation fails instead, and names the command
 	}
 	if k.Live != nil {
 		c.Background, c.KeptBytes = m.access.background, 0

@@ -14,6 +14,7 @@ type Machine[S State[C, R], C, R any] struct {
 
 	access    *access
 	switching bool // the switch to the exact encoding is proposed
+	ticking   bool // a tick is proposed
 	digester  digester
 	closed    bool
 }

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// The limits of what a partition remembers. They do not depend on time or configuration, because all replicas must
-// forget the same ids.
+// The limits of what a partition remembers. They do not depend on the configuration, because all replicas must forget
+// the same ids.
 const (
+	// RememberedIDs is how many ids are kept however old they are. More are kept while they are young (ageing.go).
 	RememberedIDs = 1 << 16
 	// RememberedBytes limits the large results. Before the switch to stamps, it limits all ids and results together.
 	RememberedBytes = 16 << 20
@@ -19,7 +20,8 @@ const (
 // once remembers the commands with an id, so that a repeated command gets the first result.
 //
 // It begins with the rules of release 74781e88, and switches to those for stamps (stamp.go) at the first entry that
-// has one. Under both, the ids that it has are the newest ones, and each has a log entry of its own.
+// has one. The first timed command lets it keep ids for a time (ageing.go). Under all rules, the ids that it has are
+// the newest ones, and each has a log entry of its own.
 type once struct {
 	byKey map[string]*used
 	order list.List // of *used, the oldest first
@@ -30,6 +32,12 @@ type once struct {
 	lossy     bool   // an id may have been forgotten
 	forgotten uint64 // used.index of the id that was forgotten last
 
+	timed bool   // the switch to timed commands has happened; it implies stamped
+	ticks uint64 // the clock of the state
+	marks uint64 // sum of used.mark over all ids
+
+	unused   bool          // the state is only loaded to be read, so load leaves out the ids
+	tickedAt time.Duration // when this replica has applied the last tick, or first found it loaded; not replicated
 	loadedAt time.Duration // stands in for a missing used.at; not replicated
 }
 
@@ -38,10 +46,23 @@ type used struct {
 	key     string // see KeyOf; before the switch, the id itself
 	result  []byte
 	command uint64        // checksum of the command, or 0 if it is not known; not replicated before the switch
+	content uint64        // see Kind.Content; 0 if the command was not timed
+	tick    uint64        // once.ticks at the last entry with the id
 	index   uint64        // of the last entry with the id; 0 if that was before the switch
 	at      time.Duration // when this replica has applied that entry; 0 if it has loaded the id; not replicated
 
 	inOrder, inLarge *list.Element
+}
+
+// mark is what an id adds to the digest of its state.
+func (u *used) mark() uint64 { return (u.command | 1) * (u.index<<20 + u.tick + 1) }
+
+// digest sums up the ids without their results. It is 0 before the switch to timed commands, as in release 0.8.0.
+func (o *once) digest() uint64 {
+	if !o.timed {
+		return 0
+	}
+	return o.marks + o.ticks + uint64(o.order.Len())<<32
 }
 
 // KeyOf returns at most 64 bytes that identify an id, so that long ids need no more memory than short ones.
@@ -76,6 +97,7 @@ func (o *once) remember(u *used) {
 		o.byKey = map[string]*used{}
 	}
 	o.byKey[u.key], u.inOrder = u, o.order.PushBack(u)
+	o.marks += u.mark()
 	switch {
 	case !o.stamped:
 		o.bytes += len(u.key) + len(u.result)
@@ -83,7 +105,8 @@ func (o *once) remember(u *used) {
 		o.bytes += len(u.result)
 		u.inLarge = o.large.PushBack(u)
 	}
-	for o.order.Len() > RememberedIDs || !o.stamped && o.bytes > RememberedBytes && o.order.Len() > 1 {
+	o.forgetOld()
+	for !o.stamped && o.bytes > RememberedBytes && o.order.Len() > 1 {
 		o.forgetOldest()
 	}
 	for o.bytes > RememberedBytes && o.large.Len() > 1 {
@@ -94,6 +117,7 @@ func (o *once) remember(u *used) {
 func (o *once) forgetOldest() {
 	u := o.order.Remove(o.order.Front()).(*used)
 	delete(o.byKey, u.key)
+	o.marks -= u.mark()
 	o.lossy, o.forgotten = true, u.index
 	switch {
 	case !o.stamped:
@@ -113,7 +137,11 @@ func (o *once) dropResult(u *used) {
 // renew makes an id the newest one. If the answer to this use is lost, too, the next repetition finds the id, or
 // learns that something newer than its stamp was forgotten.
 func (o *once) renew(u *used, index uint64, at time.Duration) {
-	u.index, u.at = index, at
+	o.marks -= u.mark()
+	u.index = index
+	u.tick = o.ticks
+	u.at = at
+	o.marks += u.mark()
 	o.order.MoveToBack(u.inOrder)
 	if u.inLarge != nil {
 		o.large.MoveToBack(u.inLarge)

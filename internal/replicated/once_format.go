@@ -3,17 +3,25 @@ package replicated
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
 
-// The first byte of a saved state. The package comment has both formats.
+// The first byte of a saved state. The package comment has the formats.
 const (
 	plainFormat byte = iota + 1
 	stampedFormat
+	timedFormat
 )
 
+// numbersBytes is about what the numbers of one id take in a saved state.
+const numbersBytes = 32
+
 func (o *once) format() byte {
+	if o.timed {
+		return timedFormat
+	}
 	if o.stamped {
 		return stampedFormat
 	}
@@ -24,11 +32,22 @@ func (o *once) save(dst []byte) []byte {
 	if o.stamped {
 		dst = binary.AppendUvarint(appendBool(dst, o.lossy), o.forgotten)
 	}
+	if o.timed {
+		dst = binary.AppendUvarint(dst, o.ticks)
+	}
 	dst = binary.AppendUvarint(dst, uint64(o.order.Len()))
+	sizeBytes := 0
+	for u := range o.all {
+		sizeBytes += len(u.key) + len(u.result) + numbersBytes
+	}
+	dst = slices.Grow(dst, sizeBytes) // append would copy a large table many times
 	for u := range o.all {
 		dst = appendText(appendText(dst, u.key), u.result)
 		if o.stamped {
 			dst = binary.AppendUvarint(binary.AppendUvarint(dst, u.command), u.index)
+		}
+		if o.timed {
+			dst = binary.AppendUvarint(binary.AppendUvarint(dst, u.content), u.tick)
 		}
 	}
 	return dst
@@ -37,7 +56,7 @@ func (o *once) save(dst []byte) []byte {
 // load reads the beginning of a saved state, up to the user's state. It returns the bytes of the version of the rules,
 // and those of the user's state.
 func (o *once) load(b []byte) (rules, user []byte, err error) {
-	if len(b) == 0 || b[0] != plainFormat && b[0] != stampedFormat {
+	if len(b) == 0 || b[0] < plainFormat || b[0] > timedFormat {
 		return nil, nil, errSaved
 	}
 	_, n := binary.Uvarint(b[1:]) // a varints.Reader would refuse the needless 0 of exact.go
@@ -45,24 +64,36 @@ func (o *once) load(b []byte) (rules, user []byte, err error) {
 		return nil, nil, errSaved
 	}
 	r := varints.Reader{B: b[1+n:]}
-	o.stamped = b[0] == stampedFormat
+	o.stamped = b[0] >= stampedFormat
+	o.timed = b[0] >= timedFormat
 	if o.stamped {
 		o.lossy = r.Flag()
 		o.forgotten = r.Uvarint()
+	}
+	if o.timed {
+		o.ticks = r.Uvarint()
 	}
 	for range r.Uvarint() {
 		var key, result []byte
 		key, r.B = cut(r.B)
 		result, r.B = cut(r.B)
-		u := &used{key: string(key), result: bytes.Clone(result)}
+		var u used
 		if o.stamped {
 			u.command = r.Uvarint()
 			u.index = r.Uvarint()
 		}
-		if r.Bad || len(result) == 0 || o.byKey[u.key] != nil {
+		if o.timed {
+			u.content = r.Uvarint()
+			u.tick = r.Uvarint()
+		}
+		if r.Bad || len(result) == 0 || u.tick > o.ticks || o.byKey[string(key)] != nil {
 			return nil, nil, errSaved
 		}
-		o.remember(u)
+		if !o.unused {
+			u.key = string(key)
+			u.result = bytes.Clone(result)
+			o.remember(new(u))
+		}
 	}
 	if r.Bad {
 		return nil, nil, errSaved

@@ -49,6 +49,28 @@ func (k *Kind[S, C, R]) ReadStale(n *engine.Node, g env.GroupID, _ time.Duration
 	k.lend(n, a, done)
 }
 
+// ReadStopped finds the user's state on this node, if its replica has stopped because the replicas differ.
+func (k *Kind[S, C, R]) ReadStopped(n *engine.Node, g env.GroupID, _ time.Duration, done func(Answer)) {
+	a := Answer{Group: g, Stale: true}
+	m, ok := n.Machine(g).(*Machine[S, C, R])
+	if !ok || !differs(n, g) {
+		if !n.Ready() {
+			a.Code = engine.NotLeaderOrFollower
+		}
+		done(a)
+		return
+	}
+	m.access.read(func(end func()) {
+		if m.closed {
+			end()
+		} else {
+			a.State = m.User()
+			a.Release = end
+		}
+		done(a)
+	})
+}
+
 // ReadAfter waits until entries after the given index are applied, and then finds the user's state on this
 // node. If there are none for a while, Answer.Index is not above the given one, and there is no state.
 func (k *Kind[S, C, R]) ReadAfter(n *engine.Node, g env.GroupID, index uint64, done func(Answer)) {

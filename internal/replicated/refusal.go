@@ -8,6 +8,9 @@ const (
 	refused
 	resultDropped // the command was applied, and its result was too large to be kept this long
 	idForgotten   // a repetition cannot be told from a new command
+	idReused      // the id was used for another command
+	noRoom        // the id is new, and the state has MaxIDs
+	notTimed      // the state takes only timed commands
 )
 
 // Refusal is an error that Apply has returned, perhaps on another node. It has the texts of the error and

@@ -16,6 +16,7 @@ type Answer struct {
 	Code    engine.Code
 	Unknown bool // the command may have been executed, or may still be
 	Differs bool // this node's replica has stopped, because the replicas differ
+	NoRoom  bool // the id is new, and has to wait until the state may forget others
 	Unheard bool // the node that cannot read the command does not answer, and may have been updated
 	Result  []byte
 	Group   env.GroupID
@@ -44,8 +45,8 @@ func (k *Kind[S, C, R]) Command(id string, c C) ([]byte, error) {
 // ErrForgotten is lockstep.ErrForgotten.
 var ErrForgotten = errors.New("the state has forgotten the command")
 
-// Result decodes the result of a command. The error is that of Apply, or ErrForgotten, or says why the result
-// cannot be read.
+// Result decodes the result of a command. The error is that of Apply, ErrForgotten or ErrIDReused, or says why
+// the result cannot be read.
 func (k *Kind[S, C, R]) Result(b []byte) (r R, err error) {
 	if len(b) == 0 {
 		return r, errSaved
@@ -53,6 +54,9 @@ func (k *Kind[S, C, R]) Result(b []byte) (r R, err error) {
 	switch b[0] {
 	case refused:
 		return r, readRefusal(b[1:])
+	case idReused:
+		return r, fmt.Errorf("%w, so this one was not applied; give each command an id of its own, "+
+			"and repeat a command unchanged, without a newer time in it", ErrIDReused)
 	case resultDropped:
 		return r, fmt.Errorf("%w: Apply was called for it once, but newer large results have replaced its result; read the state to find out what it did", ErrForgotten)
 	case idForgotten:
@@ -89,13 +93,16 @@ func differs(n *engine.Node, g env.GroupID) bool {
 // Fetch gets the whole state from the leader, for Load. It must be called on the node's event loop.
 func (k *Kind[S, C, R]) Fetch(n *engine.Node, g env.GroupID, timeout time.Duration, done func(Answer)) {
 	n.FetchState(g, timeout, func(r engine.ProposeResponse) {
-		done(Answer{Code: r.Err, Group: g, Index: r.Index, Result: r.Result.Data, Err: r.Result.Err})
+		done(Answer{
+			Code: r.Err, Differs: differs(n, g), Group: g, Index: r.Index, Result: r.Result.Data, Err: r.Result.Err,
+		})
 	})
 }
 
 // Load decodes a state that was fetched from the leader.
 func (k *Kind[S, C, R]) Load(b []byte) (S, error) {
 	s := k.empty()
+	s.once.unused = true
 	err := s.Load(b)
 	return s.user, err
 }
@@ -121,6 +128,12 @@ func Leads(n *engine.Node, g env.GroupID, known uint64, timeout time.Duration, d
 		}
 		done(Answer{Group: g, Index: n.Replica(g).AppliedIndex(), Term: before})
 	})
+}
+
+// Tend lets new rules begin, and the ids age. A live node calls it once a second, on its event loop.
+func (k *Kind[S, C, R]) Tend(n *engine.Node, g env.GroupID) {
+	k.Upgrade(n, g)
+	k.keepTime(n, g)
 }
 
 // Upgrade proposes the newest version of the rules that all nodes know, if this node leads the group and an

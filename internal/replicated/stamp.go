@@ -22,8 +22,11 @@ type stamp struct {
 // onto returns the entry of a command with an id, with the stamp.
 func (st stamp) onto(entry []byte) []byte {
 	stamped := append(make([]byte, 0, len(entry)+1+binary.MaxVarintLen64), stampedCommand)
-	stamped = binary.AppendUvarint(appendBool(stamped, st.repeated), st.since)
-	return append(stamped, entry[1:]...)
+	return append(st.appendTo(stamped), entry[1:]...)
+}
+
+func (st stamp) appendTo(dst []byte) []byte {
+	return binary.AppendUvarint(appendBool(dst, st.repeated), st.since)
 }
 
 func cutStamp(data []byte) (st stamp, rest []byte) {
@@ -35,21 +38,46 @@ func cutStamp(data []byte) (st stamp, rest []byte) {
 // index. Either condition proves that. The second one is needed after a restore, because the indexes in a backup are
 // those of another log.
 func (o *once) covers(st stamp, index uint64) bool {
-	return o.forgotten <= st.since || index-st.since <= RememberedIDs
+	return o.forgotten <= st.since || index-st.since <= uint64(max(RememberedIDs, o.order.Len()))
 }
 
-// applyStamped applies a command with a stamp. The result is empty if the entry has had no effect, and needs a newer stamp.
-func (s *state[S, C, R]) applyStamped(index uint64, data []byte) []byte {
+// applyTimed applies a timed command. The first one is the switch to the rules of ageing.go and reuse.go, so it is
+// proposed only once every node knows announce.TimedIDs. The ids from before begin to age at the switch.
+func (s *state[S, C, R]) applyTimed(index uint64, data []byte) []byte {
 	if !s.once.stamped {
 		s.once.switchToStamps()
 	}
+	s.once.timed = true
+	return s.applyOnce(index, data[8:], binary.LittleEndian.Uint64(data))
+}
+
+// applyStamped applies a command with a stamp as release 0.8.0 does, unless the state has switched to timed commands.
+func (s *state[S, C, R]) applyStamped(index uint64, data []byte) []byte {
+	if s.once.timed {
+		return []byte{notTimed}
+	}
+	if !s.once.stamped {
+		s.once.switchToStamps()
+	}
+	return s.applyOnce(index, data, 0)
+}
+
+// applyOnce applies a stamp, an id and a command. The result is empty if the entry has had no effect, and needs a newer
+// stamp.
+func (s *state[S, C, R]) applyOnce(index uint64, data []byte, content uint64) []byte {
 	st, data := cutStamp(data)
 	id, command := cut(data)
-	if u := s.recall(id, command); u != nil {
+	if u := s.once.find(id); u != nil {
 		s.once.renew(u, index, s.now())
-		return u.result
+		return s.repeat(u, id, command, content)
 	}
-	u := &used{key: KeyOf(string(id)), command: stable.Sum(command), index: index, at: s.now()}
+	if s.once.hasNoRoom() {
+		return []byte{noRoom}
+	}
+	u := &used{
+		key: KeyOf(string(id)), command: stable.Sum(command), content: content,
+		tick: s.once.ticks, index: index, at: s.now(),
+	}
 	switch {
 	case s.once.covers(st, index):
 		u.result = s.apply(command)
@@ -69,26 +97,31 @@ func (s *state[S, C, R]) applyUnstamped(data []byte) []byte {
 		return nil
 	}
 	id, command := cut(data)
-	u := s.recall(id, command)
-	if u == nil {
-		u = &used{key: string(id), result: s.apply(command), command: stable.Sum(command), at: s.now()}
-		s.once.remember(u)
+	if u := s.once.find(id); u != nil {
+		return s.repeat(u, id, command, 0)
+	}
+	u := &used{key: string(id), result: s.apply(command), command: stable.Sum(command), at: s.now()}
+	s.once.remember(u)
+	return u.result
+}
+
+// repeat returns the result for a command whose id is known. Before the switch to timed commands, another command gets
+// the first result too, because its proposer may not know idReused.
+func (s *state[S, C, R]) repeat(u *used, id, command []byte, content uint64) []byte {
+	if !s.kind.isOther(u, command, content) {
+		return u.result
+	}
+	s.kind.reportReuse(id)
+	if s.once.timed {
+		return []byte{idReused}
 	}
 	return u.result
 }
 
-// recall returns what is remembered of an id, or nil. It reports an id that was used for another command.
-func (s *state[S, C, R]) recall(id, command []byte) *used {
-	u := s.once.find(id)
-	if live := s.kind.Live; u != nil && live != nil && live.Reused != nil && u.command != 0 && u.command != stable.Sum(command) {
-		live.Reused(string(id))
-	}
-	return u
-}
-
-// now returns the time for the metrics of a live node. Nothing that is replicated depends on it.
+// now returns the time of this node, for its metrics and for when it proposes a tick. Nothing that Apply changes on all
+// replicas depends on it.
 func (s *state[S, C, R]) now() time.Duration {
-	if s.kind.Live == nil || s.access == nil {
+	if s.access == nil {
 		return 0
 	}
 	return s.access.clock.Monotonic()

@@ -30,11 +30,12 @@ func (t *till) Apply(s sale) (string, error) {
 // tillLog applies entries with consecutive indexes to a till.
 type tillLog struct {
 	*state[*till, sale, string]
-	t     *testing.T
+	t     testing.TB
 	index uint64
+	timed bool // commands with a stamp are timed
 }
 
-func newTillLog(t *testing.T) *tillLog {
+func newTillLog(t testing.TB) *tillLog {
 	k, err := NewKind(func() *till { return &till{applied: map[string]int{}} }, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +49,10 @@ func (l *tillLog) send(st *stamp, id string, s sale) []byte {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	if st != nil {
+	if l.timed {
+		content, _ := l.kind.Content(entry, s) // a sale does not encode itself
+		entry = st.timedOnto(entry, content)
+	} else if st != nil {
 		entry = st.onto(entry)
 	}
 	l.index++

@@ -17,6 +17,8 @@ const (
 	commandWithID
 	newRules
 	stampedCommand
+	timedCommand
+	clockTick
 )
 
 // state is a user's state with what belongs to it on every replica. It implements memstate.State.
@@ -40,6 +42,11 @@ func (s *state[S, C, R]) Apply(e machine.Entry) machine.Result {
 		return machine.Result{Data: s.applyUnstamped(data)}
 	case stampedCommand:
 		return machine.Result{Data: s.applyStamped(e.Index, data)}
+	case timedCommand:
+		return machine.Result{Data: s.applyTimed(e.Index, data)}
+	case clockTick:
+		s.applyTick(data)
+		return machine.Result{}
 	case newRules:
 		s.upgrade(data)
 		return machine.Result{}

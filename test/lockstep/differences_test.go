@@ -1,7 +1,7 @@
 package lockstep_test
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -42,7 +42,7 @@ type diaries struct {
 	log *messages
 }
 
-func newDiaries(t *testing.T, stop bool) diaries {
+func newDiaries(t *testing.T) diaries {
 	log := new(messages)
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -50,7 +50,8 @@ func newDiaries(t *testing.T, stop bool) diaries {
 		}
 	})
 	return diaries{newCluster(t, newDiary, func(cfg *lockstep.Config) {
-		cfg.Log, cfg.Admin, cfg.StopOnDifference = slog.New(slog.NewTextHandler(log, nil)), livetest.Address(t), stop
+		cfg.Log = slog.New(slog.NewTextHandler(log, nil))
+		cfg.Admin = livetest.Address(t)
 	}), log}
 }
 
@@ -96,12 +97,45 @@ func (c diaries) timeOn(node int, text string) (at time.Time) {
 	return at
 }
 
-// TestAClockInApplyIsReported applies a single wrong command. The state is idle afterwards. Then it follows the
+// refusesRequests checks that a node's requests end by themselves, and say how to go on.
+func (c diaries) refusesRequests(node int) {
+	c.t.Helper()
+	n := c.nodes[node-1]
+	ctx := limited(c.t)
+	read := func(*diary) error { return nil }
+	if !livetest.Eventually(func() bool { return errors.Is(n.ReadStale(ctx, "", read), lockstep.ErrCopiesDiffer) }) {
+		c.t.Fatalf("node %d does not stop", node)
+	}
+	e := diaryEntry{"refused", time.Now()}
+	for i, err := range []error{
+		n.Read(ctx, "", read), n.WaitUntil(ctx, "", func(*diary) bool { return true }), n.Backup(ctx, io.Discard),
+		errorOf(n.Propose(ctx, "", e)), errorOf(n.ProposeOnce(ctx, "", e.Text, e)),
+	} {
+		if !errors.Is(err, lockstep.ErrCopiesDiffer) || errors.Is(err, lockstep.ErrOutcomeUnknown) ||
+			!strings.Contains(err.Error(), "adapter partition choose state 0 NODE") {
+			c.t.Errorf("request %d on node %d: %v", i, node, err)
+		}
+	}
+}
+
+func (c diaries) stoppedTimeOn(node int, text string) (at time.Time) {
+	c.t.Helper()
+	read := func(d *diary) error { at = d.entries[text]; return nil }
+	if !livetest.Eventually(func() bool { return c.nodes[node-1].ReadStopped(limited(c.t), "", read) == nil }) {
+		c.t.Fatalf("node %d has no stopped copy", node)
+	}
+	return at
+}
+
+// TestAClockInApplyStopsTheState applies a single wrong command. The state is idle afterwards. Then it follows the
 // steps of docs/replicate/embedding.md to make the copies equal again.
-func TestAClockInApplyIsReported(t *testing.T) {
+func TestAClockInApplyStopsTheState(t *testing.T) {
 	shorttest.Skip(t)
-	const differ = "the replicas of state/0 differ"
-	c := newDiaries(t, false)
+	const differ = "adapter partition choose state 0 NODE"
+	c := newDiaries(t)
+	if c.nodes[0].ReadStopped(limited(t), "", func(*diary) error { return nil }) == nil {
+		t.Error("a copy that has not stopped is read")
+	}
 	c.write(1, diaryEntry{Text: "wrong"})
 	c.awaitStatus(differ, true)
 	for node := 1; node <= 3; node++ {
@@ -111,25 +145,27 @@ func TestAClockInApplyIsReported(t *testing.T) {
 			t.Errorf("node %d has no metric for the difference", node)
 		}
 	}
-	if !livetest.Eventually(func() bool { return strings.Contains(c.page(1, "/overview"), differ) }) {
+	if !livetest.Eventually(func() bool { return strings.Contains(c.page(1, "/overview"), "of state/0 differ") }) {
 		t.Error("the console does not show the difference")
 	}
-	if log := c.log.String(); !strings.Contains(log, `level=ERROR msg="the replicas differ`) || !strings.Contains(log, "is not that of the leader") {
+	if !strings.Contains(c.log.String(), `level=ERROR msg="the replicas differ`) {
 		t.Error("the log does not report the difference")
 	}
-	if !livetest.Eventually(func() bool { return len(c.admin().Status(t.Context()).Partitions[0].ISR) == 1 }) {
-		t.Errorf("copies that differ count as in sync:\n%s", status(t, c.testCluster))
+	for node := 1; node <= 3; node++ {
+		c.refusesRequests(node)
 	}
-	c.write(2, diaryEntry{"the state goes on", time.Now()})
-	chosen := c.timeOn(2, "wrong")
-	if chosen.Equal(c.timeOn(1, "wrong")) || chosen.Equal(c.timeOn(3, "wrong")) {
+	chosen := c.stoppedTimeOn(2, "wrong")
+	if chosen.Equal(c.stoppedTimeOn(1, "wrong")) || chosen.Equal(c.stoppedTimeOn(3, "wrong")) {
 		t.Error("a copy was outvoted")
 	}
 
 	for node := 1; node <= 3; node++ {
 		c.stop(node)
-		c.configs[node-1].StopOnDifference = true
 		c.start(node)
+		c.refusesRequests(node)
+	}
+	if got := c.stoppedTimeOn(2, "wrong"); !got.Equal(chosen) {
+		t.Errorf("after a restart, the stopped copy has %v instead of %v", got, chosen)
 	}
 	if !livetest.Eventually(func() bool { return c.admin().ChooseReplica(t.Context(), "state", 0, 2, false) == nil }) {
 		t.Fatalf("no copy can be chosen:\n%s", status(t, c.testCluster))
@@ -143,29 +179,11 @@ func TestAClockInApplyIsReported(t *testing.T) {
 	}
 }
 
-func TestStopOnDifference(t *testing.T) {
-	shorttest.Skip(t)
-	c := newDiaries(t, true)
-	c.write(1, diaryEntry{Text: "wrong"})
-	c.awaitStatus("adapter partition choose state 0 NODE", true)
-	for node := 1; node <= 3; node++ {
-		var err error
-		if !livetest.Eventually(func() bool {
-			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-			defer cancel()
-			err = c.nodes[node-1].Read(ctx, "", func(*diary) error { return nil })
-			return err != nil && strings.Contains(err.Error(), "the copies of the state differ")
-		}) {
-			t.Errorf("a read on node %d: %v", node, err)
-		}
-	}
-}
-
 // TestEqualCopiesAreNotReported compares a copy that was loaded from its disk with two that never were. A
 // difference at the end shows that comparisons do take place.
 func TestEqualCopiesAreNotReported(t *testing.T) {
 	shorttest.Skip(t)
-	c := newDiaries(t, false)
+	c := newDiaries(t)
 	began := time.Now()
 	for i := 0; i < 20 || time.Since(began) < 3*time.Second; i++ {
 		if c.write(1, diaryEntry{fmt.Sprint(i), time.Now()}); i == 10 {

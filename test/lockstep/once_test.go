@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
@@ -113,19 +114,66 @@ func paysOnce(ctx context.Context, t *testing.T, n *payrollNode, one payment, wa
 	}))
 }
 
-// TestARepetitionAfterTooManyIDs has a call that repeats its command by itself, and one that ends and is made again.
+// TestARepetitionAfterTooManyIDs has calls that repeat their commands by themselves, and one that ends and is made
+// again. The ids outlast any number of others, and are forgotten when they are old.
 func TestARepetitionAfterTooManyIDs(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
-	n, _ := startPayroll(t, io.Discard)
-	ctx := limited(t)
+	n, cfg := startPayroll(t, io.Discard)
+	ctx, end := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer end()
 	short, cancel := context.WithCancel(ctx)
 	defer cancel()
 	impatient := losing(n, cancel)
+	began := time.Now()
 	paysOnce(short, t, impatient, payment{To: "bob"}, context.Canceled)
-	paysOnce(ctx, t, losing(n, func() { payOthers(t, n, "other", replicated.RememberedIDs, 0) }), payment{To: "ada"}, lockstep.ErrForgotten)
+	paysOnce(ctx, t, losing(n, func() {
+		paysOnce(ctx, t, n, payment{To: "eve"}, nil)
+		payOthers(t, n, "other", replicated.RememberedIDs, 0)
+		paysOnce(ctx, t, n, payment{To: "eve"}, nil)
+		time.Sleep(2 * time.Second) // the metric is updated once a second
+		left := fmt.Sprintf("\nlockstep_remembered_ids{partition=\"0\"} %d\n", replicated.RememberedIDs)
+		for ctx.Err() == nil && !strings.Contains(page(t, cfg, "/metrics"), left) {
+			time.Sleep(time.Second)
+		}
+		if kept := time.Since(began); kept < time.Minute {
+			t.Errorf("ids are forgotten after %v", kept)
+		}
+	}), payment{To: "ada"}, lockstep.ErrForgotten)
 	paysOnce(ctx, t, n, payment{To: "ada"}, lockstep.ErrForgotten)
 	paysOnce(ctx, t, impatient, payment{To: "bob"}, lockstep.ErrForgotten)
+}
+
+// TestAReusedIDOnEveryNode has nodes without a copy. In the end, they cannot know the program of a node that is down.
+func TestAReusedIDOnEveryNode(t *testing.T) {
+	t.Parallel()
+	var addresses []string
+	for range 5 {
+		addresses = append(addresses, livetest.Address(t))
+	}
+	c := newCluster(t, newPayroll, func(cfg *lockstep.Config) {
+		cfg.Nodes = addresses
+		cfg.Address = ""
+		cfg.Log = slog.New(slog.DiscardHandler)
+	})
+	c.start(4)
+	c.start(5)
+	ctx := limited(t)
+	refused := func(n *payrollNode) bool {
+		paysOnce(ctx, t, n, payment{To: "ada"}, nil)
+		_, err := n.ProposeOnce(ctx, "", "ada", payment{To: "bob"})
+		return errors.Is(err, lockstep.ErrIDReused) && !errors.Is(err, lockstep.ErrOutcomeUnknown)
+	}
+	if !livetest.Eventually(func() bool { return refused(c.nodes[0]) }) { // once it has heard all others
+		t.Fatal("a reused id is not refused")
+	}
+	c.stop(5)
+	for number := 1; number <= 4; number++ {
+		c.stop(number)
+		if !refused(c.start(number)) {
+			t.Errorf("node %d does not refuse a reused id", number)
+		}
+	}
 }
 
 func TestARepetitionAfterLargeResults(t *testing.T) {
@@ -189,8 +237,9 @@ func TestMetricsOfIDs(t *testing.T) {
 	var log lines
 	n, cfg := startPayroll(t, &log)
 	for _, receiptBytes := range []int{1, 1, 2, 3} {
-		if got, err := n.ProposeOnce(limited(t), "", "invoice-7", payment{"ada", receiptBytes}); got != "x" || err != nil {
-			t.Errorf("%q, %v instead of the first result", got, err)
+		got, err := n.ProposeOnce(limited(t), "", "invoice-7", payment{"ada", receiptBytes})
+		if same := receiptBytes == 1; (got == "x") != same || errors.Is(err, lockstep.ErrIDReused) == same {
+			t.Errorf("a payment with %d bytes gets %q, %v", receiptBytes, got, err)
 		}
 	}
 	for _, line := range []string{`reused_ids_total 2`, `remembered_ids\{partition="0"\} 1`, `remembered_ids_reach_seconds\{partition="0"\} [1-9][0-9.]*`} {

@@ -21,7 +21,7 @@ const module = "github.com/lockstep-log/lockstep"
 
 // broken lists the names, keys and files that today's code breaks on purpose, because users gain by it. A problem that
 // mentions one of them is accepted if the unreleased section of CHANGELOG.md mentions it, too. A release empties it.
-var broken []string
+var broken = []string{"StopOnDifference"}
 
 func TestMain(m *testing.M) { simulated.Main(m) }
 

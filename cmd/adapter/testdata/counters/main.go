@@ -52,7 +52,8 @@ func main() {
 	http.HandleFunc("/{key}", func(w http.ResponseWriter, r *http.Request) {
 		key, value, err := r.PathValue("key"), 0, error(nil)
 		if id := r.FormValue("id"); id != "" {
-			value, err = node.ProposeOnce(r.Context(), key, id, add{key, strings.Repeat("x", 8<<10), time.Now().In(time.FixedZone("east", 3600))})
+			at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.FixedZone("east", 3600))
+			value, err = node.ProposeOnce(r.Context(), key, id, add{key, strings.Repeat("x", 8<<10), at})
 		} else {
 			err = node.Read(r.Context(), key, func(c *counters) error { value = c.values[key]; return nil })
 		}

@@ -51,7 +51,7 @@ func (p *payments) Apply(one payment) (receipt, error) {
 
 func main() {
 	number, _ := strconv.Atoi(os.Args[2])
-	config := lockstep.Config{Dir: os.Args[1], Node: number, Nodes: os.Args[4:], StopOnDifference: true}
+	config := lockstep.Config{Dir: os.Args[1], Node: number, Nodes: os.Args[4:]}
 	config.Tuning.JournalFileBytes = 8 << 20
 	interrupted, _ := signal.NotifyContext(context.Background(), os.Interrupt)
 	n, err := lockstep.Start(interrupted, config, func() *payments { return &payments{paid: map[string]int{}} })
