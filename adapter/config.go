@@ -155,11 +155,13 @@ type TopicConfig struct {
 	Unreplicated bool `yaml:"unreplicated,omitempty"`
 
 	// RetentionBytes is the size above which the oldest records of a partition may be deleted. It
-	// is fixed when the node is formatted. Default: 0, no limit by size.
+	// can be raised or removed later, but a value below the one with which the node was formatted has
+	// no effect. Default: 0, no limit by size.
 	RetentionBytes int64 `yaml:"retentionBytes,omitempty"`
 
-	// Retention is the age above which records may be deleted, measured by their timestamps. It is
-	// fixed when the node is formatted. Default: 0, no limit by age.
+	// Retention is the age above which records may be deleted, measured by their timestamps. It can
+	// be raised or removed later, but a value below the one with which the node was formatted has no
+	// effect. Default: 0, no limit by age.
 	Retention Duration `yaml:"retention,omitempty"`
 }
 

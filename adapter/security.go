@@ -48,7 +48,8 @@ type SecurityConfig struct {
 
 	// SessionLifetime is how long the login of a Kafka client is valid. After this time, most
 	// clients log in again by themselves, and the node disconnects the others. Default: 0, which
-	// means that a login is valid until its connection ends.
+	// means that a login is valid until its connection ends, or its user is removed or gets another
+	// password.
 	SessionLifetime Duration `yaml:"sessionLifetime,omitempty"`
 }
 

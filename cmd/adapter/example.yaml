@@ -190,13 +190,13 @@ topics:
     # requires replicas to be 1, which is then the default. It is fixed when the node is formatted.
     #unreplicated: false
 
-    # The size above which the oldest records of a partition may be deleted. It is fixed when the
-    # node is formatted.
+    # The size above which the oldest records of a partition may be deleted. It can be raised or
+    # removed later, but a value below the one with which the node was formatted has no effect.
     # Default: 0, no limit by size.
     #retentionBytes: 0
 
-    # The age above which records may be deleted, measured by their timestamps. It is fixed when the
-    # node is formatted.
+    # The age above which records may be deleted, measured by their timestamps. It can be raised or
+    # removed later, but a value below the one with which the node was formatted has no effect.
     # Default: 0, no limit by age.
     #retention: 0
 
@@ -229,7 +229,8 @@ security:
 
   # How long the login of a Kafka client is valid. After this time, most clients log in again by
   # themselves, and the node disconnects the others.
-  # Default: 0, which means that a login is valid until its connection ends.
+  # Default: 0, which means that a login is valid until its connection ends, or its user is removed
+  # or gets another password.
   #sessionLifetime: 0
 
 # Changes limits and timeouts. Most clusters do not need it.
