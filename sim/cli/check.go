@@ -138,6 +138,10 @@ func printCheck(w io.Writer, h *checker.History, a *checked) {
 		t.Row(v.Oracle, said.Text(), said.CheckedText())
 	}
 	t.End()
+	if checkCode(h, a) == NothingProven {
+		fmt.Fprintf(w, "NOTHING PROVEN history=%s: no operation succeeded\n", a.History)
+		return
+	}
 	if a.Passed {
 		fmt.Fprintf(w, "PASS history=%s\n", a.History)
 		return

@@ -49,7 +49,10 @@ func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, o
 	registry.GoTest = func(test coreexplore.GoTest) ([]byte, error) { return r.Regression(test.Package, test.Found) }
 	tool := core.Tool{
 		Registry: registry, Version: buildinfo.Text(),
-		Clusters: &core.Clusters{Open: clusterfile.Open, OpenCovered: clusterfile.OpenCovered, Inherited: clusterfile.Inherited, Known: clusterfile.KnownFiles},
+		Clusters: &core.Clusters{
+			Open: clusterfile.Open, OpenCovered: clusterfile.OpenCovered, Inherited: clusterfile.Inherited,
+			Known: clusterfile.KnownFiles, Accepted: clusterfile.Accepted,
+		},
 		Commands: []*cobra.Command{
 			newCrashPoints(&r), newMutants(&r), newMutate(&r), core.ShowingWork(newCheck()), core.ShowingWork(newBench(&r)),
 		},

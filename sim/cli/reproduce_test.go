@@ -72,13 +72,26 @@ func TestWarningOfFaultsThatNeverStrike(t *testing.T) {
 	}
 }
 
+func TestAScheduleWhoseFaultsAllMissProvesNothing(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := healthy(5)
+	const late = `"faults": [{"atNs": "5m", "forNs": "1s", "kind": "partition", "nodes": [1]}]`
+	write(t, dir, "s.json", []byte(strings.Replace(string(s.JSON()), `"faults": []`, late, 1)))
+	r := run(t, dir, "run", "--schedule", "s.json")
+	if r.code != cli.NothingProven || !strings.Contains(r.out, "no fault of the schedule had an effect") {
+		t.Errorf("exit %d\n%s", r.code, r.out)
+	}
+}
+
 func TestWarningOfAnUnknownScenario(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := healthy(5)
 	s.Scenario = "mixde"
 	write(t, dir, "s.json", s.JSON())
-	if r := run(t, dir, "run", "--schedule", "s.json"); r.code != cli.Passed || !strings.HasPrefix(r.errors, `warning: s.json: there is no scenario "mixde"`) {
+	r := run(t, dir, "run", "--schedule", "s.json")
+	if r.code != cli.NothingProven || !strings.HasPrefix(r.errors, `warning: s.json: there is no scenario "mixde"`) {
 		t.Errorf("exit %d, %q", r.code, r.errors)
 	}
 }

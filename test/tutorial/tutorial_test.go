@@ -176,7 +176,6 @@ func (r *reader) run(command, shown string) {
 // stableLines returns the stable lines of an output, with single spaces, and with # for what varies.
 func (r *reader) stableLines(output string) (lines []string) {
 	for line := range strings.Lines(varying.ReplaceAllString(output, "#")) {
-		line, _, _ = strings.Cut(line, " but nothing was proven about the faults") // that depends on the timing
 		if line = strings.Join(strings.Fields(line), " "); r.stable.MatchString(line) {
 			lines = append(lines, line)
 		}

@@ -230,14 +230,5 @@ const Skipped = "skipped/"
 // Tolerated is how the name of a probe begins that counts a failure of tests or of a load during the faults.
 const Tolerated = "tolerated/"
 
-// OnlyRecovery is the name in Result.Counters for a run with tests, none of which had to pass during the faults.
-const OnlyRecovery = "runsThatTestedOnlyRecovery"
-
-// Uncounted is the name in Result.Counters for a run with a suite whose tests could not be counted.
-const Uncounted = "runsWithUncountedTests"
-
-// OnlyLoad is the name in Result.Counters for a run whose clients all end with the faults.
-const OnlyLoad = "runsWithOnlyALoad"
-
 // TheTest precedes the name of a test in a violation. The name ends at the last quotation mark of the line.
 const TheTest = ` the test "`

@@ -48,6 +48,9 @@ func (t *Tracker) connected(client *netmodel.Conn) netmodel.Tap {
 
 // Wrote implements netmodel.Tap.
 func (c *connection) Wrote(end *netmodel.Conn, position int64, data []byte) {
+	if c.t.Sent != nil {
+		c.t.Sent(end.Local().Addr, end.Remote().Addr)
+	}
 	messages := c.conversation.Read(end == c.client, data)
 	previous := c.last
 	c.last = protocols.Message{}

@@ -25,6 +25,9 @@ type Config struct {
 
 // Tracker follows the steps of one run.
 type Tracker struct {
+	// Sent, unless it is nil, is told of each write to a connection between two machines.
+	Sent func(from, to netmodel.Addr)
+
 	w      *world.World
 	config Config
 	catalog

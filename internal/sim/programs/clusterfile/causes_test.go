@@ -207,7 +207,8 @@ func TestShardsMergeTheirCauses(t *testing.T) {
 	sim(t, cli.Violated, "sim merge cluster.yaml merged.json", fmt.Sprintf("failed=%d of 16", merged.Failed))
 
 	write(t, "cluster.known.yaml", "- {name: wide, reason: x, message: {regexp: .}}\n- {name: gone, reason: x, promise: never}")
-	sim(t, cli.Passed, "sim merge cluster.yaml 0.json 1.json", "causes, as in whole ", "matching no run of this sweep: gone")
+	sim(t, cli.NothingProven, "sim merge cluster.yaml 0.json 1.json", "accept: [wide-known-failures]",
+		"causes, as in whole ", "matching no run of this sweep: gone")
 }
 
 // TestAKnownFailureHidesNothing has a client that breaks one promise in two ways, after a dozen other promises.

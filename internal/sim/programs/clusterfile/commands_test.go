@@ -26,7 +26,9 @@ import (
 func tool() *cli.Tool {
 	return &cli.Tool{
 		Registry: &explore.Registry{Scenarios: []runs.Scenario{{Name: "none", Schedule: schedule.Defaults}}},
-		Clusters: &cli.Clusters{Open: Open, OpenCovered: OpenCovered, Inherited: Inherited, Known: KnownFiles},
+		Clusters: &cli.Clusters{
+			Open: Open, OpenCovered: OpenCovered, Inherited: Inherited, Known: KnownFiles, Accepted: Accepted,
+		},
 	}
 }
 
@@ -322,7 +324,7 @@ func main() {
 	time.Sleep(time.Hour)
 }`)
 	write(t, "once.yaml", "servers:\n  db: {build: ./once, count: 2}\nfaults: none\nduration: 2s\n")
-	out := sim(t, cli.Passed, "sim sweep once.yaml --seeds 3..4 --workers 1",
+	out := sim(t, cli.NothingProven, "sim sweep once.yaml --seeds 3..4 --workers 1",
 		"in 2 of 2 runs, first with seed 3   db# exits with code #: not ready at #\n")
 	if strings.Contains(out, "Probes") {
 		t.Errorf("the exits are listed as probes, too:\n%s", out)

@@ -36,6 +36,7 @@ type file struct {
 
 	builds   map[string]*build // by key
 	warnings []string
+	accepted []string // not exported, so that reports stay valid when it changes
 }
 
 // read reads and checks a cluster file.
@@ -70,8 +71,9 @@ func parse(path string, text []byte) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration", "settle", "filesystem", "sectors", "damage", "rollback", "date")
-	f := &file{builds: map[string]*build{}}
+	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration",
+		"settle", "filesystem", "sectors", "damage", "rollback", "date", "accept")
+	f := &file{builds: map[string]*build{}, accepted: r.accepted(keys["accept"])}
 	f.Servers, f.Clients = r.groups(keys["servers"], "servers", f.builds), r.groups(keys["clients"], "clients", f.builds)
 	if len(f.Servers) == 0 {
 		r.fail(top, "the file has no servers; %s", leastFile)
@@ -87,5 +89,6 @@ func parse(path string, text []byte) (*file, error) {
 	}
 	f.keepFixedKeys()
 	f.warnings = r.warnings
+	f.Trial.Warned = len(r.warnings) > 0
 	return f, nil
 }

@@ -75,6 +75,7 @@ func open(ctx context.Context, path, coverage string, log io.Writer) (r *explore
 		return nil, nil, err
 	}
 	r.Known, r.KnownFor = list, path
+	r.Accepted = f.accepted
 	r.GoTest = func(test explore.GoTest) ([]byte, error) { return goTest(path, test) }
 	return r, release, nil
 }

@@ -91,7 +91,7 @@ func checkSuites(t *whole.Trial, dir string, log io.Writer) error {
 		return nil
 	}
 	fmt.Fprintln(log, "sim: trying the clients without faults")
-	passed, err := t.CheckSuites(func(warning string) { fmt.Fprintln(log, "sim:", warning) })
+	passed, err := t.CheckSuites()
 	if !passed {
 		return err
 	}

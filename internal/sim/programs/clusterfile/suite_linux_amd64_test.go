@@ -28,7 +28,8 @@ func writeSuite(t *testing.T, keys, script string) {
 	write(t, "c.yaml", `servers:
   db: {run: [perl, -MIO::Socket::INET, -e, '$s = IO::Socket::INET->new(LocalPort => 80, Listen => 9); 1 while $s->accept']}
 clients:
-  c: {mount: {/suite: ./suite}, `+keys+"}\nfaults: none\nduration: 3s\nsettle: 20s\n")
+  c: {mount: {/suite: ./suite}, `+keys+"}\nfaults: none\nduration: 3s\nsettle: 20s\n"+
+		"accept: [only-recovery, uncounted-tests]\n")
 }
 
 func inCopyWithPerl(t *testing.T) {
@@ -48,7 +49,7 @@ func TestThePhasesOfASuite(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{tests, "pass a", cli.Passed, "only recovery was checked"},
+		{tests, "pass a", cli.Passed, "PASS"},
 		{tests, "fail a", cli.BadInput, `c fails the test "t.py::a" without faults`},
 		{tests, leaves, cli.BadInput, "not twice in a row"},
 		{tests + ", reset: rm -f /left", leaves, cli.Passed, "PASS"},
@@ -64,7 +65,6 @@ func TestThePhasesOfASuite(t *testing.T) {
 		{tests + ", always: a", "((t != 2)) && junit", cli.Violated, "exits with code 1 during the faults"},
 		{tests, "junit; ((t < 2)) || { echo '<testsuite><testcase/></testsuite>' > /r.xml; sleep 9999; }", cli.Violated, `does not finish the test "a"`},
 		{tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", cli.Violated, "These have not passed: a."},
-		{tests, "true", cli.Passed, "(the tests could not be counted)"},
 		{tests, "echo Error: no; for i in {1..20}; do echo 'at f (a.js:1:1)'; done; false", cli.BadInput, "without faults: Error: no"},
 		{tests, `((t < 2)) && echo '# pass 1' || echo '# skipped 1'`, cli.Violated, "runs no test"},
 		{tests + ", always: a", "((t != 2)) || { echo -n t.py::b; sleep 9999; exit; }; junit", cli.Passed, `does not finish the test "t.py::b"`},
@@ -77,13 +77,13 @@ func TestThePhasesOfASuite(t *testing.T) {
 		{tests, "((t < 2 || t > 25)) || fail a", cli.Violated, `"t.py::a" after the faults`},
 		{tests, "((t < 2)) || sleep $((40 - t))", cli.Violated, "passes too late"},
 		{tests, "((t < 4)) || rm /turn || { : > /turn; fail a; }", cli.Violated, `"t.py::a" after the faults`},
-		{tests, "sleep 100", cli.Passed, "raise duration"},
+		{tests, "sleep 100", cli.NothingProven, "raise duration"},
 		{tests, "((t < 2)) || { echo -n t.py::a; sleep 9999; }", cli.Violated, `does not finish the test "t.py::a"`},
 		{tests, "junit; ((t < 2)) || junit '<skipped/>'", cli.Violated, `skips the test "a"`},
 		{tests, "((t > 1)) || junit", cli.Violated, "runs fewer tests"},
 
-		{load, "((t < 2))", cli.Passed, "c exits with code #"},
-		{load, "sleep 9999", cli.Passed, "(recovery was not checked)"},
+		{load, "((t != 2))", cli.NothingProven, "c exits with code #"},
+		{load, "((t < 2))", cli.Violated, "c exits with code 1 after the faults"},
 		{load, "exit 7", cli.BadInput, "The load must work without faults"},
 
 		{tests + ", " + load, "", cli.BadInput, "cannot have load"},

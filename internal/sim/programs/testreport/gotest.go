@@ -81,6 +81,7 @@ func (g *goTest) text(key, line string) {
 	p.noTests = p.noTests || strings.Contains(remark, "[no tests to run]")
 	if m[1] == "ok" && len(p.Tests) == 0 && !p.noTests {
 		g.count(Passed, 1)
+		g.HidesSkips = true
 	}
 	if m[1] == "FAIL" && len(p.With(Failed)) == 0 {
 		p.blameUnfinished()

@@ -39,6 +39,7 @@ type Report struct {
 	Counted                 bool
 	Passed, Skipped, Failed int
 	Cached                  bool // go test has repeated an old result
+	HidesSkips              bool // go test has named no test, so all may have been skipped
 	// Interrupted is the number of tests that JUnit's XML shows as begun, but without a name. pytest writes these.
 	Interrupted int
 
@@ -157,6 +158,7 @@ func (r *Report) include(other *Report) {
 	}
 	r.Counted = r.Counted || other.Counted
 	r.Cached = r.Cached || other.Cached
+	r.HidesSkips = r.HidesSkips || other.HidesSkips
 	r.Passed += other.Passed
 	r.Skipped += other.Skipped
 	r.Failed += other.Failed

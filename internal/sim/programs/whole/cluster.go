@@ -36,6 +36,8 @@ type Cluster struct {
 	// These are copied from the Trial, so that a run can say which of its steps seeds can reach.
 	faults []string
 	warmup time.Duration
+
+	duration time.Duration // Trial.Duration, which a shrunk schedule does not have any more
 }
 
 func (c *Cluster) names() timeline.Names {

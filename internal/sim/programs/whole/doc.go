@@ -9,6 +9,7 @@
 //	prepare.go   the command that makes a machine's first disk; ready.go has the one that a run waits for
 //	log.go       what it prints
 //	warnings.go  what the simulator refuses or ignores
+//	remarks.go   what a run has not tested
 //	retries.go   what it keeps trying in vain
 //	files.go     what the timeline says about its files
 //	ends.go      how a process has ended

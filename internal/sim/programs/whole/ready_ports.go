@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/programs/image"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
@@ -66,6 +67,9 @@ func (m *machine) listens(ports []uint16) bool {
 func (r *run) tellOfClosedPorts(m *machine, waited time.Duration) {
 	text := fmt.Sprintf("the simulator has waited %v for it to listen on 0.0.0.0, and goes on; correct or remove its key ports to save that time", waited)
 	r.tell(m, timeline.MarkLogged, text)
+	if len(m.Ports) > 0 {
+		runs.ClosedPorts.Note(r.w.Probes, m.Group+" opens none of its ports")
+	}
 	if m.process != nil {
 		m.process.printOnce("ports of "+m.Group, text)
 	}

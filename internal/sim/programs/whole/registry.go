@@ -23,6 +23,7 @@ type Trial struct {
 	Settle   time.Duration // how long the clients may take to exit after that
 
 	NoRollback bool // no seed takes an upgrade back
+	Warned     bool `json:",omitzero"` // the cluster file has warnings
 
 	// Digests is what each schedule has under that name.
 	Digests map[string]string `json:"-"`
@@ -110,7 +111,12 @@ func (t *Trial) run(s schedule.Schedule, o runs.Options) (*runs.Result, error) {
 	c := t.Cluster
 	c.faults = t.Faults
 	c.warmup = t.Warmup
-	return c.Run(s, o)
+	c.duration = t.Duration
+	result, err := c.Run(s, o)
+	if err == nil {
+		t.remark(&s, result)
+	}
+	return result, err
 }
 
 // mayUpgrade reports whether a target of an upgrade has its version.

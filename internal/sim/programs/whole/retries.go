@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -35,7 +36,6 @@ func (p *process) tried(what, address string) *tries {
 // noticeClosedPort gets a line of the timeline about a connection. It warns early of a port that nobody has ever reached,
 // but the run goes on, because a server may still open it.
 func (p *process) noticeClosedPort(text string) {
-	const patience = 10 * time.Second
 	text, failed := strings.CutPrefix(text, "cannot connect to ")
 	if old, left := strings.CutSuffix(text, ": "+syscall.EHOSTUNREACH.Error()); failed && left {
 		p.tried("to connect to "+old, "")
@@ -45,8 +45,22 @@ func (p *process) noticeClosedPort(text string) {
 		return
 	}
 	t := p.tried("to connect to "+address+", where nobody listens", address)
-	if p.program.Traced && t.last-t.first >= sim.Time(patience) {
+	if p.program.Traced && t.isLong() {
 		p.printOnce(address, "it keeps trying "+t.what+"; check the port, and that the server listens on 0.0.0.0")
+	}
+}
+
+// isLong reports whether the tries have lasted longer than a server usually takes to start.
+func (t *tries) isLong() bool { return t.last-t.first >= sim.Time(10*time.Second) }
+
+// remarkOnPorts notes the ports of which noticeClosedPort has warned, unless they were reached later.
+func (r *run) remarkOnPorts(probes map[string]uint64) {
+	for _, p := range r.processes {
+		for _, t := range p.inVain {
+			if p.program.Traced && t.address != "" && t.isLong() && !r.reached[t.address] {
+				runs.ClosedPorts.Note(probes, p.m.Group+" tries to connect to "+t.address)
+			}
+		}
 	}
 }
 

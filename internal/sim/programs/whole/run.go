@@ -34,6 +34,8 @@ type run struct {
 	opened map[string]bool // the files that any machine has opened; see kernel.Config.Opened
 	warmup time.Duration
 
+	duration time.Duration // see Cluster
+
 	servers, clients []*machine
 	hosts            []kernel.Host
 	processes        []*process // also those that have ended
@@ -92,7 +94,8 @@ func (c *Cluster) Run(s schedule.Schedule, o runs.Options) (*runs.Result, error)
 	result := r.w.Result(r.w.ProgramsReport())
 	r.steps.Complete(result)
 	result.Asserted = r.checks.Asserted()
-	r.countUnchecked(result.Counters)
+	r.remarkOnSuites(result.Probes)
+	r.remarkOnPorts(result.Probes)
 	if len(result.Violations) > 0 {
 		result.Violations[0].Message += r.explainDate(c, result.Timeline)
 	}
@@ -162,6 +165,7 @@ func (c *Cluster) newRun(w *world.World) *run {
 	r.watchSteps(c)
 	r.watchNames(c)
 	r.warmup = c.warmup
+	r.duration = c.duration
 	r.addSuites()
 	return r
 }

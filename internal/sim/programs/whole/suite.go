@@ -12,7 +12,6 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/sim"
 )
 
 // suite leads a client with Machine.Suite through the phases of a run.
@@ -25,6 +24,7 @@ type suite struct {
 	first    *repetition // the one before the faults
 	reported map[string]bool
 	done     bool
+	answered bool // a server has sent something to the load
 }
 
 const (
@@ -57,6 +57,7 @@ func (r *run) addSuites() {
 	if len(r.suites) == 0 {
 		return
 	}
+	r.steps.Sent = r.sent
 	load := &r.w.Load
 	load.Boot = func() bool { return r.bootForSuites() && r.testBeforeFaults() }
 	load.Lasts = func() time.Duration { return time.Duration(r.w.Schedule.DurationNs) }
@@ -125,6 +126,11 @@ func (r *run) testBeforeFaults() bool {
 
 func (s *suite) settle() time.Duration { return time.Duration(s.r.w.Schedule.HealNs) }
 
+// timeLeft returns what is left of the time to settle.
+func (s *suite) timeLeft() time.Duration {
+	return max(s.settle()-time.Duration(s.r.w.Now()-s.r.w.HealedNs()), 0)
+}
+
 // usualTime returns how long a repetition may take on healthy servers.
 func (s *suite) usualTime() time.Duration { return 2*s.first.took + 2*time.Second }
 
@@ -149,6 +155,7 @@ const reachesServer = "reaches a server"
 // heard is called when a machine gets a connection or a datagram.
 func (r *run) heard(by *machine, from netmodel.Addr) {
 	r.w.Contact.Heard(by.host.Addr, from)
+	r.sent(from, by.host.Addr)
 	for _, s := range r.suites {
 		if by.server != nil && s.m.host.Addr == from {
 			s.sometimes(reachesServer, 1)
@@ -205,7 +212,7 @@ func (s *suite) faultsEnd() {
 	case s.running != nil:
 		s.running.stopAfter(s.usualTime() + s.settle()/4)
 	case s.Load:
-		s.done = true
+		s.loadAfterFaults(testsInterval, 1)
 	default:
 		s.afterFaults(testsInterval, 1)
 	}
@@ -214,11 +221,9 @@ func (s *suite) faultsEnd() {
 // afterFaults tries the tests after a pause, which doubles until they pass. The last try begins when the time to
 // settle is over, so that a slow suite leaves the servers as much time as a fast one.
 func (s *suite) afterFaults(pause time.Duration, passes int) {
-	w := s.r.w
-	left := func() time.Duration { return time.Duration(max(w.HealedNs()+sim.Time(s.settle())-w.Now(), 0)) }
-	w.Kernel.After(min(pause, left()), func() {
-		isLast := left() == 0
-		limit := max(s.usualTime(), min(s.usualTime()+s.settle()/2, left()))
+	s.r.w.Kernel.After(min(pause, s.timeLeft()), func() {
+		isLast := s.timeLeft() == 0
+		limit := max(s.usualTime(), min(s.usualTime()+s.settle()/2, s.timeLeft()))
 		if isLast {
 			limit += timeToFail
 		}
@@ -243,7 +248,7 @@ func (s *suite) afterFaults(pause time.Duration, passes int) {
 // and the time that the longest one took.
 func (s *suite) inARow(passes int, limit time.Duration, then func(last *repetition, longest time.Duration)) {
 	s.repeat(func(x *repetition) {
-		if len(x.failures) > 0 || passes == 1 {
+		if !x.isGood() || passes == 1 {
 			then(x, x.took)
 			return
 		}
@@ -253,16 +258,21 @@ func (s *suite) inARow(passes int, limit time.Duration, then func(last *repetiti
 
 func (s *suite) tell(text string) { s.r.tell(s.m, timeline.MarkLogged, "the simulator "+text) }
 
-// countUnchecked adds to the counters of a result what its clients have not checked.
-func (r *run) countUnchecked(counters map[string]uint64) {
-	hasTests := slices.ContainsFunc(r.suites, func(s *suite) bool { return !s.Load })
-	if hasTests && !slices.ContainsFunc(r.suites, func(s *suite) bool { return len(s.Always) > 0 }) {
-		counters[runs.OnlyRecovery] = 1
-	}
-	if slices.ContainsFunc(r.suites, func(s *suite) bool { return s.first != nil && !s.first.report.Counted }) {
-		counters[runs.Uncounted] = 1
-	}
-	if !hasTests && len(r.suites) > 0 && len(r.suites) == len(r.clients) {
-		counters[runs.OnlyLoad] = 1
+// remarkOnSuites notes what the tests have not checked.
+func (r *run) remarkOnSuites(probes map[string]uint64) {
+	hasAlways := slices.ContainsFunc(r.suites, func(s *suite) bool { return len(s.Always) > 0 })
+	for _, s := range r.suites {
+		if s.first == nil {
+			continue
+		}
+		if !hasAlways {
+			runs.OnlyRecovery.Note(probes, "")
+		}
+		if !s.first.report.Counted || s.first.report.HidesSkips {
+			runs.UncountedTests.Note(probes, s.m.Group)
+		}
+		if r.duration > 0 && s.first.took > r.warmup+r.duration {
+			runs.SlowTests.Note(probes, fmt.Sprintf("%s takes %v", s.m.Group, s.first.took.Round(time.Second)))
+		}
 	}
 }

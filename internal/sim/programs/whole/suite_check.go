@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lockstep-log/lockstep/internal/sim/driver/native"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/testreport"
@@ -18,7 +17,7 @@ import (
 
 // CheckSuites returns an error unless all tests pass twice in a row without faults, and each load works. If the servers
 // do not start, it only returns false, because a run explains that better.
-func (t *Trial) CheckSuites(warn func(string)) (passed bool, err error) {
+func (t *Trial) CheckSuites() (passed bool, err error) {
 	s := t.Schedule(1)
 	s.Faults = nil
 	c := t.Cluster
@@ -39,11 +38,6 @@ func (t *Trial) CheckSuites(warn func(string)) (passed bool, err error) {
 	r.w.Run()
 	if r.err != nil {
 		return false, fmt.Errorf("%w%s", r.err, r.explainDate(&c, nil))
-	}
-	for _, one := range r.suites {
-		if passed && !one.Load && one.first.took > t.Warmup+t.Duration {
-			warn(fmt.Sprintf("%s takes %v, so its last tests meet no fault; raise duration", one.m.Name, one.first.took.Round(time.Second/10)))
-		}
 	}
 	return passed, nil
 }
@@ -67,10 +61,9 @@ func (s *suite) checkSecond(x *repetition) {
 }
 
 func (r *run) checkLoads() bool {
-	const enough = 3 * time.Second
 	for _, s := range r.suites {
 		if s.Load {
-			s.repeat(func(x *repetition) { s.refuse(x, "The load must work without faults.") }).stopAfter(enough)
+			s.repeat(func(x *repetition) { s.refuse(x, "The load must work without faults.") }).stopAfter(enoughLoad)
 		}
 	}
 	return r.runWhile(r.repeats)

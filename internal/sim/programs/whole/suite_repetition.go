@@ -22,6 +22,9 @@ type repetition struct {
 	resetting bool
 	stopped   bool // it has taken too long
 
+	answered   bool          // a server has sent something to the load
+	lastAnswer time.Duration // since began
+
 	// These are set at its end.
 	took      time.Duration
 	report    *testreport.Report

@@ -20,7 +20,7 @@ func Supported() error {
 func (*Cluster) Prepare(func(machine string)) error { return Supported() }
 
 // CheckSuites returns the error of Supported.
-func (*Trial) CheckSuites(func(string)) (passed bool, err error) { return false, Supported() }
+func (*Trial) CheckSuites() (passed bool, err error) { return false, Supported() }
 
 // Run returns the error of Supported.
 func (*Cluster) Run(schedule.Schedule, runs.Options) (*runs.Result, error) { return nil, Supported() }

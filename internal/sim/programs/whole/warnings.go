@@ -7,6 +7,7 @@ import (
 	"os"
 	"sync"
 
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
@@ -36,6 +37,7 @@ func (p *process) warn(what string, caller func() string) {
 		return
 	}
 	p.r.refused[what] = true
+	runs.UnsupportedCalls.Note(p.r.w.Probes, "the simulator "+what)
 	text := fmt.Sprintf("the simulator %s; the caller is %s", what, caller())
 	p.r.tell(p.m, timeline.MarkLogged, text)
 	p.printOnce(what, text)

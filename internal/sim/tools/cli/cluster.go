@@ -23,6 +23,8 @@ type Clusters struct {
 	OpenCovered func(ctx context.Context, path string, log io.Writer) (r *explore.Registry, profile func(io.Writer) error, release func(), err error)
 	Inherited   func() (*explore.Registry, error)
 	Known       *known.Files // may be nil
+
+	Accepted func(path string) ([]string, error) // may be nil
 }
 
 // whatRuns returns the paragraph of the help that tells a cluster file from the engine, if the commands take one.
@@ -70,9 +72,17 @@ func (t *Tool) withCluster(c *cobra.Command) *cobra.Command {
 	})
 }
 
-// withClusterName is withCluster for a command that makes no runs. It only needs the file to print other commands.
+// withClusterName is withCluster for a command that makes no runs. It needs the file only to print other commands,
+// and for the remarks that it accepts.
 func (t *Tool) withClusterName(c *cobra.Command) *cobra.Command {
-	return t.takeCluster(c, func(*cobra.Command, string) (func(), error) { return func() {}, nil })
+	return t.takeCluster(c, func(_ *cobra.Command, file string) (release func(), err error) {
+		if t.Clusters.Accepted != nil {
+			if t.Registry.Accepted, err = t.Clusters.Accepted(file); err != nil {
+				return nil, BadInputf("%w", err)
+			}
+		}
+		return func() {}, nil
+	})
 }
 
 // takeCluster hides a cluster file from the checks and the work of a command, and calls open for it in between.

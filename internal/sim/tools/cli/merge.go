@@ -32,7 +32,7 @@ func newMerge(r *explore.Registry) *cobra.Command {
 			"exit code are the same as after one sweep over all the seeds. REPORT may be a pattern\n" +
 			"in quotes, such as 'out/shard-*.json'.\n\n" +
 			"The causes of the shards are merged, too. With a cluster file, its present known\n" +
-			"failures apply; without one, those that the shards had.\n\n" +
+			"failures and its key accept apply; without one, those that the shards had.\n\n" +
 			"The reports say how many shards there are. If one is missing, or its sweep was\n" +
 			"interrupted, the merged report says which, and the exit code is 130 unless a run\n" +
 			"failed. With --shards N and --wait the command first waits for the reports.",
@@ -70,7 +70,6 @@ func (f *mergeFlags) run(c *cobra.Command, r *explore.Registry, paths []string) 
 	if err != nil {
 		return err
 	}
-	f.whole = true
 	f.conclude(c, r, report)
 	f.write("-o", f.file, report.Write)
 	if text := unevenShards(report); text != "" && f.shards > 0 {

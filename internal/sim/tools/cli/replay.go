@@ -65,6 +65,9 @@ func newReplay(r *explore.Registry) *cobra.Command {
 			if err != nil {
 				return BadInputf("replay: %w", err)
 			}
+			if why := r.Unaccepted(out); why != "" && out.Passed && diverged == nil {
+				addViolation(out, explore.NothingProven, why)
+			}
 			answer := replayOf(r, path, trace, out, diverged)
 			if asJSON {
 				err = PrintJSON(c.OutOrStdout(), answer)
@@ -111,6 +114,8 @@ func replayCode(a *replayed) int {
 	switch {
 	case a.Divergence != nil:
 		return Nondeterministic
+	case a.Outcome.Oracle() == explore.NothingProven:
+		return NothingProven
 	case !a.Outcome.Passed:
 		return Violated
 	default:
@@ -144,6 +149,9 @@ func printReplay(w io.Writer, trace *explore.Recorded, a *replayed) error {
 	s := &trace.Schedule
 	if a.Equal {
 		fmt.Fprintf(w, "%d events, all equal to the recording\n", a.Events)
+		if a.Outcome.Oracle() == explore.NothingProven {
+			fmt.Fprintln(w, a.Outcome.Violations[0].Message)
+		}
 		fmt.Fprintln(w, explore.VerdictLine(a.Outcome))
 		return nil
 	}

@@ -23,7 +23,6 @@ func newReport(r *explore.Registry) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			f.whole = true
 			f.conclude(c, r, report)
 			return f.end(c, r, report)
 		},

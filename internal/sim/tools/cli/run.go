@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
@@ -251,9 +252,26 @@ func (f *runFlags) judge(r *explore.Registry, s schedule.Schedule, out *explore.
 	case out.Ops.OK == 0 && out.Unrecoverable == "":
 		addViolation(out, explore.NothingProven, "no operation succeeded")
 		return NothingProven, nil
+	case f.untested(r, &s, out) != "":
+		addViolation(out, explore.NothingProven, f.untested(r, &s, out))
+		return NothingProven, nil
 	default:
 		return Passed, nil
 	}
+}
+
+// untested says why a run that has passed proves nothing, or returns "". A schedule may be written by hand.
+func (f *runFlags) untested(r *explore.Registry, s *schedule.Schedule, out *explore.Outcome) string {
+	_, err := r.Lookup(s.Scenario)
+	switch {
+	case f.schedule == "":
+	case err != nil && s.Scenario != schedule.Defaults(0).Scenario:
+		return fmt.Sprintf("nothing is proven, because the check of the scenario %q is unknown: "+
+			"correct that name in the schedule, or remove it to use only the general oracles", s.Scenario)
+	case len(s.Faults) > 0 && len(out.Missed) == len(s.Faults) && !slices.Contains(r.Accepted, runs.NoFaults.Name):
+		return "nothing is proven, because no fault of the schedule had an effect: correct or remove them"
+	}
+	return r.Unaccepted(out)
 }
 
 func addViolation(out *explore.Outcome, oracle, message string) {

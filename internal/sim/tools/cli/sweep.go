@@ -47,7 +47,6 @@ type sweepOutput struct {
 	minor     bool // rare minor failures are allowed
 	json      bool
 	verbose   bool
-	whole     bool    // an incomplete report gives an error code, too
 	unwritten []error // why files of the report could not be written
 }
 
@@ -183,16 +182,24 @@ func (f *sweepFlags) run(c *cobra.Command, r *explore.Registry) error {
 func (f *sweepOutput) demands(r *explore.Registry) explore.Demands {
 	off := f.probes == probesOff
 	return explore.Demands{
-		Complete: f.whole, SometimesOptional: off, ProbesOptional: off || r.ProbesOptional, AllowMinor: f.minor,
+		SometimesOptional: off, ProbesOptional: off || r.ProbesOptional, AllowMinor: f.minor,
 	}
 }
 
 // conclude computes the result and saves the causes of a report that was read from files.
 func (f *sweepOutput) conclude(c *cobra.Command, r *explore.Registry, report *explore.Report) {
 	report.File = cmp.Or(r.File, report.File)
-	report.Decide(f.demands(r))
-	if len(report.FailedRuns)+len(report.Known) > 0 {
+	if r.Accepted != nil {
+		report.Accepted = r.Accepted
+	}
+	hasCauses := len(report.FailedRuns)+len(report.Known) > 0
+	if hasCauses {
 		report.Conclude()
+	}
+	demands := f.demands(r)
+	demands.Complete = true
+	report.Decide(demands)
+	if hasCauses {
 		f.noteSaved(c, report.SaveCauses(f.artefacts))
 	}
 }
@@ -231,7 +238,7 @@ func (f *sweepOutput) end(c *cobra.Command, r *explore.Registry, report *explore
 		return BadInputf("%w", errors.Join(f.unwritten...))
 	}
 	if untested := report.Result.Untested; len(untested) > 0 {
-		return &exit{report.Result.ExitCode, fmt.Errorf("%s: %s", c.Name(), strings.Join(untested, "; "))}
+		return &exit{report.Result.ExitCode, fmt.Errorf("%s: %s", c.Name(), strings.Join(untested, "\n"))}
 	}
 	return ExitWith(report.Result.ExitCode)
 }

@@ -36,9 +36,7 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 		if r.Failed > 0 {
 			minor = fmt.Sprintf(" minor=%d", r.Failed)
 		}
-		fmt.Fprint(w, explore.UncheckedAdvice(r.Counters))
-		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes,
-			minor, explore.Unchecked(r.Counters))
+		fmt.Fprintf(w, "%s seeds=%s runs=%d hashes=%v%s\n", r.Result.Verdict, seedsText(r), r.Seeds, r.Hashes, minor)
 		return
 	}
 	first := r.Failures[0]
@@ -117,7 +115,8 @@ func printFigures(w io.Writer, r *explore.Report, f *sweepOutput) {
 func printPrograms(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printCounts(w, "Faults", r.Faults, f.verbose)
 	printCounts(w, "Counters", r.Counters, f.verbose)
-	if f.probes == probesOn && len(r.Probes) > len(r.Sometimes())+len(r.Exits())+len(r.Skipped())+len(r.Tolerated()) {
+	others := slices.Concat(r.Sometimes(), r.Exits(), r.Skipped(), r.Tolerated(), r.Remarked())
+	if f.probes == probesOn && len(r.Probes) > len(others) {
 		printProbes(w, r)
 	}
 	if len(r.Oracles) > 0 {

@@ -98,7 +98,7 @@ func TestRunsThatProveNothingAboutTheFaults(t *testing.T) {
 	o := passed(5)
 	o.Unproven = why
 	order(t, told(t, cluster.Defaults(5), o, false), "Nothing proven about the faults", "\n  "+why+"\n",
-		"PASS seed=5 hash=0000000000000005 but nothing was proven about the faults: "+why+"\n")
+		"PASS seed=5 hash=0000000000000005\n")
 
 	whole := newReport("b", 1, 10, Shard{}, []string{"mixed"})
 	whole.add(whole.job(4), o, Failure{})

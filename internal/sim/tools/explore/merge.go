@@ -49,6 +49,7 @@ func Merge(reports ...*Report) (*Report, error) {
 	m := newReport(first.Build, first.From, first.To, Shard{}, first.Scenarios)
 	m.Complete, m.File = true, first.File
 	m.Digests = first.Digests
+	m.Accepted = first.Accepted
 	for i, r := range reports {
 		switch {
 		case r.Build != m.Build:
@@ -59,6 +60,7 @@ func Merge(reports ...*Report) (*Report, error) {
 		m.From, m.To = min(m.From, r.From), max(m.To, r.To)
 		m.Parts = append(m.Parts, r.parts()...)
 		m.Complete = m.Complete && r.Complete
+		m.Accepted = common(m.Accepted, r.Accepted)
 		m.Origin = m.Origin.and(r.Origin)
 	}
 	if m.To-m.From >= maxSeeds {

@@ -75,6 +75,8 @@ type Registry struct {
 	Known known.List
 	// KnownFor is the cluster file to which they belong. Unlike File, it is also set in a test.
 	KnownFor string
+	// Accepted has the names of the runs.Remarks that the cluster file accepts.
+	Accepted []string
 	// FirstSettings has the most ordinary value of each setting of a cluster file.
 	FirstSettings map[string]string
 	// Servers returns the names of a cluster file's servers, or nil if the settings are not valid. It is nil for other guests.

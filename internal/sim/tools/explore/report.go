@@ -39,6 +39,8 @@ type Report struct {
 	// OwnGuest says that these were whole programs, each in a process of its own. Such a report has no Targets.
 	OwnGuest bool `json:"ownGuest,omitempty"`
 	Complete bool `json:"complete"`
+	// Accepted is Registry.Accepted.
+	Accepted []string `json:"accepted,omitempty"`
 	// Result is nil while the sweep runs, and in reports of older versions.
 	Result *SweepResult `json:"result,omitempty"`
 

@@ -59,8 +59,8 @@ func (r *Report) resultFor(d Demands) *SweepResult {
 
 const notProven = "nothing is proven, because "
 
-// untested says what a sweep should have tested but did not: the servers, rare situations (see runs.Probe.Required), and
-// oracles that could rarely have failed. Details follow a colon.
+// untested says what a sweep should have tested but did not: the servers, rare situations (see runs.Probe.Required),
+// oracles that could rarely have failed, and runs.Remarks. Details follow a colon.
 func (r *Report) untested(d Demands) (problems []string) {
 	if never := r.NeverReached(); never != "" {
 		problems = append(problems, never)
@@ -70,6 +70,7 @@ func (r *Report) untested(d Demands) (problems []string) {
 	if never := r.NeverHeld(); never != "" && !d.SometimesOptional {
 		problems = append(problems, never)
 	}
+	problems = append(problems, r.Unaccepted()...)
 	if d.ProbesOptional {
 		return problems
 	}
@@ -95,8 +96,8 @@ func (r *Report) headline() string {
 	case r.Failed > 0:
 		return thousands(r.Seeds) + " runs, only rare minor failures"
 	case r.OnlyKnown > 0:
-		return thousands(r.Seeds) + " runs, no new failure" + Unchecked(r.Counters)
+		return thousands(r.Seeds) + " runs, no new failure"
 	default:
-		return thousands(r.Seeds) + " runs, all passed" + Unchecked(r.Counters)
+		return thousands(r.Seeds) + " runs, all passed"
 	}
 }

@@ -221,6 +221,7 @@ func (s *Sweep) begin() (*Report, error) {
 		}
 		s.Resume.Causes, s.Resume.KnownMatches = nil, nil
 		s.Resume.Result = nil
+		s.Resume.Accepted = s.Registry.Accepted
 		s.Resume.Origin = s.Resume.Origin.and(originOf(s.Command))
 		return s.Resume, err
 	}
@@ -228,6 +229,7 @@ func (s *Sweep) begin() (*Report, error) {
 	report.Origin = originOf(s.Command)
 	report.Programs, report.OwnGuest = !s.Registry.Partitions, s.Registry.OwnProcesses
 	report.File = s.Registry.File
+	report.Accepted = s.Registry.Accepted
 	if len(s.Registry.Digests) > 0 {
 		report.Digests = s.Registry.Digests
 	}

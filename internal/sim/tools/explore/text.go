@@ -10,7 +10,6 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
@@ -61,15 +60,16 @@ func (p *page) engine(s *schedule.Schedule, o *Outcome, all bool) {
 func VerdictLine(o *Outcome) string {
 	switch {
 	case o.Passed && len(o.Known) > 0:
-		return fmt.Sprintf("PASS seed=%d hash=%v with known failures: %s", o.Seed, o.Hash, strings.Join(o.KnownNames(), ", ")) + Unchecked(o.Counters)
+		return fmt.Sprintf("PASS seed=%d hash=%v with known failures: %s",
+			o.Seed, o.Hash, strings.Join(o.KnownNames(), ", "))
 	case o.Passed && o.Unrecoverable != "":
 		return fmt.Sprintf("PASS seed=%d hash=%v unrecoverable: no correct system could have recovered", o.Seed, o.Hash)
 	case o.Passed && len(o.Expected) > 0:
 		return fmt.Sprintf("PASS seed=%d hash=%v with the expected violation of %s: %s", o.Seed, o.Hash, o.Expected[0].Oracle, Brief(o.Expected[0].Message))
-	case o.Passed && o.Unproven != "" && o.Counters[runs.OnlyRecovery] == 0:
-		return fmt.Sprintf("PASS seed=%d hash=%v but nothing was proven about the faults: %s", o.Seed, o.Hash, o.Unproven) + Unchecked(o.Counters)
 	case o.Passed:
-		return fmt.Sprintf("PASS seed=%d hash=%v%s", o.Seed, o.Hash, Unchecked(o.Counters))
+		return fmt.Sprintf("PASS seed=%d hash=%v", o.Seed, o.Hash)
+	case o.Oracle() == NothingProven && strings.HasPrefix(o.Violations[0].Message, notProven):
+		return fmt.Sprintf("NOTHING PROVEN seed=%d hash=%v", o.Seed, o.Hash)
 	case o.Oracle() == NothingProven && strings.HasPrefix(o.Violations[0].Message, "faults["): // see MissedStep
 		return fmt.Sprintf("NOTHING PROVEN seed=%d: the step of the saved failure did not come", o.Seed)
 	}

@@ -44,9 +44,6 @@ func (p *page) programs(s *schedule.Schedule, o *Outcome, all bool) {
 			row("time", fmt.Sprintf("%v virtual, %v real, %d events recorded", schedule.Rounded(o.VirtualNs), schedule.Rounded(o.WallNs), o.Events))
 		})
 	}
-	if o.Passed {
-		p.text.WriteString(UncheckedAdvice(o.Counters))
-	}
 }
 
 // story returns the story of a run of programs that took place in this process.

@@ -3,6 +3,7 @@ package explore
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -66,13 +67,14 @@ type verification struct {
 	*Verify
 	Verified
 	variants []schedule.Schedule
-	reasons  map[string]int // why neighbours have not counted, without numbers
+	reasons  map[string]int    // why neighbours have not counted, without numbers
+	probes   map[string]uint64 // of all neighbours
 }
 
 // Run verifies a schedule. If ctx ends first, nothing is proven.
 func (v *Verify) Run(ctx context.Context, saved schedule.Schedule) (*Verified, error) {
 	began := time.Now()
-	w := &verification{Verify: v, reasons: map[string]int{}}
+	w := &verification{Verify: v, reasons: map[string]int{}, probes: map[string]uint64{}}
 	w.Saved = saved.Failure
 	w.Needed = NeededRuns(&saved.Failure)
 	w.AtSteps = slices.ContainsFunc(saved.Faults, func(f schedule.Fault) bool { return f.Where != "" })
@@ -139,6 +141,7 @@ func (w *verification) count(s *schedule.Schedule, o *Outcome, nearby bool) bool
 		return false
 	}
 	w.progress(w.Neighbours, 0)
+	maps.Copy(w.probes, o.Probes)
 	switch why := w.withOwnCheck(s, o).whyUnreached(s); {
 	case nearby:
 	case why == "":
@@ -239,6 +242,8 @@ func (w *verification) decide(stopped bool) {
 		w.Why = fmt.Sprintf("a pass needs %d neighbours that %s", w.Needed, w.reachedText())
 	case w.variantsLeft():
 		w.Why = "the runs did not suffice for the nearby steps"
+	case w.unaccepted() != "":
+		w.Why = w.unaccepted()
 	default:
 		w.Answer = Passes
 	}

@@ -36,6 +36,9 @@ func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
 		if why := out.MissedStep(&s); why != "" {
 			t.Error("nothing is proven:", why)
 		}
+		if why := r.Unaccepted(out); why != "" {
+			t.Error(why)
+		}
 		if out.Ops.OK == 0 {
 			t.Log("warning: no operation has succeeded") // shrinking may have made the run too short for one
 		}

@@ -78,6 +78,9 @@ func runApart(t *testing.T, r *Tool) {
 	if never := report.NeverHeld(); never != "" {
 		t.Errorf("%s; if it is only rare, SIM_SEEDS=1..1000 runs more than these %d seeds", never, report.Seeds)
 	}
+	if remarks := report.Unaccepted(); len(remarks) > 0 {
+		t.Error(strings.Join(remarks, "\n"))
+	}
 	_ = os.RemoveAll(dir) // it has nothing of interest
 	t.Logf("%d seeds passed; SIM_SEEDS=1..1000 runs more", report.Seeds)
 }
