@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
@@ -346,12 +349,11 @@ func mayReplace(option, path string) error {
 		// the first save reports an error.
 		return nil
 	}
-	file, err := os.Open(path)
-	if err != nil {
+	b, err := input.Report.ReadJSON(path, reflect.TypeFor[explore.Report]())
+	if _, failed := errors.AsType[*fs.PathError](err); failed {
 		return BadInputf("%s: %w", option, err)
 	}
-	defer func() { _ = file.Close() }()
-	if !explore.IsReport(file) {
+	if err != nil || !explore.IsReport(bytes.NewReader(b)) {
 		return BadInputf("%s: %s exists and is not the report of a sweep; choose another name or remove the file", option, path)
 	}
 	return nil
@@ -359,7 +361,7 @@ func mayReplace(option, path string) error {
 
 // readReport reads the report to resume. It returns nil if the file does not exist.
 func readReport(path string) (*explore.Report, error) {
-	b, err := os.ReadFile(path)
+	b, err := input.Report.ReadJSON(path, reflect.TypeFor[explore.Report]())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
