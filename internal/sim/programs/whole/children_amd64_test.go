@@ -73,7 +73,7 @@ func TestAServerMayExitButNotAbortAfterItsChild(t *testing.T) {
 		"exit 0":           {},
 		"kill -KILL $$":    {},
 		"sleep 11; exit 1": {givesUp: true},
-		"kill -ABRT $$":    {givesUp: true, fails: true},
+		"kill -ABRT $$":    {fails: true}, // a crash is not also listed as an exit
 	} {
 		r := simulate(t, cluster(shell("sleep 9999; "+then)), 1, 15*time.Second, killChild(time.Second, 0))
 		gaveUp := false
