@@ -108,7 +108,7 @@ func TestArchiveRunsTheExampleWithPytest(t *testing.T) {
 	}
 	const sweep = "sim sweep cluster.yaml --workers 1 --shrink 0% --max-failures 1 --seeds 1..20"
 	ends(t, shell("sim init --tests e2e --installed --force; "+sweep), 1, "test_shop")
-	ends(t, shell("FIXED=1 sim init --tests e2e --installed --force; sim run cluster.yaml --seed 1"), 0, "PASS seed=1")
+	ends(t, shell("FIXED=1 sim run cluster.yaml --seed 1"), 0, "PASS seed=1")
 }
 
 func TestPackageOfTheSimulator(t *testing.T) {

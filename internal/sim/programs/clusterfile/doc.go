@@ -13,6 +13,7 @@
 //	settings.go   the settings that seeds draw
 //	files.go      the files that a machine has at first
 //	variables.go  ${name} and the like, and the words of a command line
+//	environment.go  ${env NAME} and env_file; secrets.go keeps their values out of saved failures
 //	yaml.go       values of the right shape, and errors with a line
 //	warnings.go   what is valid, but probably a slip
 //	digests.go    what identifies the programs; installed.go finds those of the real machine

@@ -33,6 +33,7 @@ type file struct {
 	Keys             *keys     `json:",omitzero"` // nil if no setting draws one of them, because Trial then has their values
 
 	RealFiles map[string]string `json:",omitempty"` // see digestsOfRealFiles
+	Secrets   []string          `json:",omitempty"` // see environment.secrets
 
 	builds   map[string]*build // by key
 	warnings []string
@@ -72,7 +73,8 @@ func parse(path string, text []byte) (*file, error) {
 		return nil, err
 	}
 	keys := r.fields(top, "the file", "servers:", "servers", "clients", "settings", "faults", "warmup", "duration",
-		"settle", "filesystem", "sectors", "damage", "rollback", "date", "accept")
+		"settle", "filesystem", "sectors", "damage", "rollback", "date", "dotenv", "accept")
+	r.replaceEnvironment(top, keys)
 	f := &file{builds: map[string]*build{}, accepted: r.accepted(keys["accept"])}
 	f.Servers, f.Clients = r.groups(keys["servers"], "servers", f.builds), r.groups(keys["clients"], "clients", f.builds)
 	if len(f.Servers) == 0 {
@@ -88,6 +90,7 @@ func parse(path string, text []byte) (*file, error) {
 		return nil, r.err
 	}
 	f.keepFixedKeys()
+	f.Secrets = r.real.secrets(text)
 	f.warnings = r.warnings
 	f.Trial.Warned = len(r.warnings) > 0
 	return f, nil

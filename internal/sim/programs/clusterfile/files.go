@@ -77,6 +77,8 @@ func (r *reader) fromBeside(s source) (all []source) {
 		if s.Data, err = readAtMost(s.template, mostFileBytes); err == nil {
 			s.Data, err = input.Text(s.Data)
 		}
+		s.Data = []byte(r.withEnvironment(string(s.Data), n))
+		r.checkMissing()
 		all = []source{s}
 	default:
 		left := mostBytes - r.taken

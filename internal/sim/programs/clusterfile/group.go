@@ -52,7 +52,8 @@ type program struct {
 }
 
 var (
-	programKeys = []string{"build", "run", "image", "args", "env", "tags", "ldflags"} // a version may replace these
+	// programKeys has the keys that a version may replace.
+	programKeys = []string{"build", "run", "image", "args", "env", "env_file", "tags", "ldflags"}
 	groupKeys   = slices.Concat(programKeys, workloadKeys, suiteKeys, []string{
 		"count", "files", "versions", "mount", "user", "prepare", "ready", "faults", "once", "aliases", "workdir",
 		"ports", "restart",
@@ -131,7 +132,7 @@ func (r *reader) checkUseOf(g *group, keys map[string]*yaml.Node, what string) {
 
 // program reads a version, and adds what must be built for it to builds.
 func (r *reader) program(v version, builds map[string]*build) program {
-	p := program{Version: v.name, Env: r.env(v.keys["env"])}
+	p := program{Version: v.name, Env: r.withEnvFiles(r.env(v.keys["env"]), v.keys["env_file"])}
 	p.Line, p.Args = r.args(v.keys["args"])
 	if v.keys["image"] != nil {
 		p.Image, p.Run, p.Traced = r.image(v), r.command(v.keys["run"], "run"), true
@@ -270,7 +271,7 @@ func (r *reader) env(n *yaml.Node) (env []template) {
 		for _, item := range n.Content {
 			name, value, ok := strings.Cut(r.text(target(item), "an item of env"), "=")
 			if !ok {
-				r.fail(item, "%s has no value, and nothing is taken from the real environment; write %[1]s=value", name)
+				r.fail(item, "%s has no value; write %[1]s=value, or %[1]s=${env %[1]s} for the real one", name)
 			}
 			if r.err != nil {
 				return nil

@@ -129,7 +129,12 @@ func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io
 	if folder, err = c.Enter(ctx, buildcache.Cluster+buildcache.Digest(text), buildcache.Shared, func() {}); err != nil {
 		return nil, 0, err
 	}
-	err = explore.WriteBytes(filepath.Join(folder.Path, trialName), text)
+	if len(f.Secrets) > 0 {
+		err = os.Chmod(folder.Path, 0o700)
+	}
+	if err == nil {
+		err = explore.WriteBytes(filepath.Join(folder.Path, trialName), text)
+	}
 	for sum, binary := range binaries {
 		// The go command replaces a binary by a new file, so the next build does not change this one.
 		if failed := os.Link(binary, filepath.Join(folder.Path, sum)); !errors.Is(failed, fs.ErrExist) {
@@ -179,6 +184,7 @@ func load(dir, coverage string, log io.Writer) (*explore.Registry, error) {
 		t.Cluster.Coverage = &whole.Coverage{Folder: coverage}
 	}
 	r := t.Registry()
+	f.hideSecrets(r)
 	r.Digest, r.WorkerEnv = digest, []string{builtVariable + "=" + dir, coverVariable + "=" + coverage}
 	return r, nil
 }

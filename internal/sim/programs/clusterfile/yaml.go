@@ -23,6 +23,7 @@ type reader struct {
 	used   map[string]bool // the settings that variables have named
 	taken  int             // size of the values that were read
 	budget budget
+	real   environment
 	swaps  *yaml.Node // where the file asks for swap-disks
 
 	warnings []string

@@ -59,7 +59,8 @@ func Command() *cobra.Command {
 }
 
 func (f *initFlags) run(c *cobra.Command, paths []string) error {
-	p, warnings, err := load(c.Context(), paths, f.profiles)
+	o := &original{envFiles: map[string][]types.EnvFile{}, values: map[string]string{}}
+	p, warnings, err := o.load(c.Context(), paths, f.profiles)
 	if err != nil {
 		return err
 	}
@@ -75,15 +76,15 @@ func (f *initFlags) run(c *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
-	file, err := convert(p, f.choices, folder)
+	file, err := convert(p, o, f.choices, folder)
 	if err != nil {
 		return inFiles(p.ComposeFiles, err)
 	}
 	for _, warning := range warnings {
 		if name := unsetVariable.FindStringSubmatch(warning); name != nil {
-			file.add(important, "", "Variables that are not set are replaced by nothing", name[1])
+			file.add(important, "", "Variables that are not set, and that a run may ask for", name[1])
 		} else {
-			file.add(ordinary, "", warning)
+			file.add(ordinary, "", file.hide(warning))
 		}
 	}
 	if err := explore.WriteBytes(output, file.text(time.Now())); err != nil {
@@ -114,8 +115,9 @@ func (f *initFlags) mayWrite(output string, inputs []string) error {
 	return nil
 }
 
-// load reads the files as Compose does, with the variables of the environment and of .env.
-func load(ctx context.Context, paths, profiles []string) (p *types.Project, warnings []string, err error) {
+// load reads the files as Compose does, with the variables of the environment and of .env. It also returns the
+// warnings of the loader.
+func (o *original) load(ctx context.Context, paths, profiles []string) (*types.Project, []string, error) {
 	var log logged
 	logger := logrus.StandardLogger() // compose-go warns only there
 	defer logger.SetOutput(logger.Out)
@@ -124,14 +126,18 @@ func load(ctx context.Context, paths, profiles []string) (p *types.Project, warn
 
 	options, err := composecli.NewProjectOptions(paths,
 		composecli.WithOsEnv, composecli.WithConfigFileEnv, composecli.WithDefaultConfigPath,
-		composecli.WithEnvFiles(), composecli.WithDotEnv, composecli.WithDefaultProfiles(profiles...))
+		composecli.WithEnvFiles(), composecli.WithDotEnv, composecli.WithDefaultProfiles(profiles...),
+		composecli.WithLoadOptions(o.record))
 	if err != nil {
 		return nil, nil, err
 	}
 	if len(options.ConfigPaths) == 0 {
 		return nil, nil, errors.New("there is no compose.yaml in this folder or above it; name the file")
 	}
-	p, err = options.LoadProject(ctx)
+	p, err := options.LoadProject(ctx)
+	if err == nil {
+		err = o.read(ctx, p)
+	}
 	if err != nil {
 		return nil, nil, inFiles(options.ConfigPaths, err)
 	}

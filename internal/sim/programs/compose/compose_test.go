@@ -73,6 +73,7 @@ func TestAProjectBecomesAClusterFileThatLoads(t *testing.T) {
 			}
 		}
 	}
+	t.Setenv("NO_SUCH_VARIABLE", "")
 	if _, err := clusterfile.Sources(t.Context(), "cluster.yaml"); err != nil {
 		t.Error(err)
 	}
@@ -80,6 +81,7 @@ func TestAProjectBecomesAClusterFileThatLoads(t *testing.T) {
 
 func TestPathsAreRelativeToTheClusterFile(t *testing.T) {
 	inShop(t)
+	t.Setenv("NO_SUCH_VARIABLE", "")
 	write(t, "test/sim/web_2.tar", "")
 	write(t, "compose.override.yaml", "services: {db: {image: other}}\n")
 	if _, err := simInit(t, "-o", "test/sim/c.yml", "--profile", "debug"); err != nil {

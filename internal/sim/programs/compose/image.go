@@ -16,7 +16,7 @@ import (
 func (g *group) image() {
 	builder, isBuilt := g.builder()
 	if !isBuilt {
-		g.set("image", scalar(g.Image))
+		g.set("image", referring(g.written("image"), scalar(g.Image)))
 		return
 	}
 	archive := "./" + builder.Name + ".tar"
@@ -24,8 +24,12 @@ func (g *group) image() {
 		archive = "./" + own.name + ".tar"
 	}
 	g.set("image", scalar(archive))
+	name := shell.Quote(g.file.imageOf(&builder))
+	if hidden := g.file.hide(g.file.imageOf(&builder)); hidden != g.file.imageOf(&builder) {
+		name = `"` + hidden + `"`
+	}
 	g.file.add(blocking, g.Name, fmt.Sprintf("sim builds no images. Make this one beside the cluster file: docker compose build %s && docker save -o %s %s",
-		builder.Name, archive, shell.Quote(g.file.imageOf(&builder))))
+		builder.Name, archive, name))
 }
 
 // builder returns the first service that builds the image of this one. It need not be one that runs.

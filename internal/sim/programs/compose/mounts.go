@@ -33,11 +33,12 @@ func (g *group) mounts() {
 		c.files[folder+"/"] = "" // Docker makes it if the image lacks it
 	}
 	var mounts, files []string
+	targets := []string{"volumes", "configs", "secrets", "working_dir"}
 	for _, at := range slices.Sorted(maps.Keys(c.mounts)) { // a folder comes before what is mounted in it
-		mounts = append(mounts, scalar(at)+": "+c.mounts[at])
+		mounts = append(mounts, g.part(at, targets...)+": "+c.mounts[at])
 	}
 	for _, at := range slices.Sorted(maps.Keys(c.files)) {
-		files = append(files, strings.TrimSpace(g.literal(at)+": "+c.files[at]))
+		files = append(files, strings.TrimSpace(g.part(at, targets...)+": "+c.files[at]))
 	}
 	g.setBlock("mount", mounts)
 	g.setBlock("files", files)
@@ -63,7 +64,7 @@ func (g *group) volume(c contents, v types.ServiceVolumeConfig) {
 		}) {
 			g.note("%s is inside a mount, so it has the files of that, and not those of the image.", at)
 		} else if g.file.project.Volumes[v.Source].External {
-			g.file.add(ordinary, g.Name, "The data of external volumes is left out", v.Source)
+			g.file.add(ordinary, g.Name, "The data of external volumes is left out", g.file.hide(v.Source))
 		}
 	case types.VolumeTypeTmpfs:
 		if at == "/dev/shm" { // a machine has it in memory
@@ -134,7 +135,8 @@ func (g *group) mount(c contents, at, source string) {
 	case strings.Contains(at+from, "${") || strings.Contains(from, `\`) || strings.TrimSpace(from) != from:
 		g.note("%s is left out, because a mount cannot have such a path as %q. Rename it.", at, from)
 	default:
-		c.mounts[at] = scalar(from)
+		o := g.file.original
+		c.mounts[at] = g.file.path([]any{g.written("volumes"), o.at("configs"), o.at("secrets")}, source)
 	}
 }
 
@@ -144,7 +146,6 @@ func (g *group) fileObject(c contents, folder string, use types.FileReferenceCon
 	if !path.IsAbs(at) {
 		at = path.Join(folder, at)
 	}
-	value, isSet := g.file.project.Environment[object.Environment]
 	switch {
 	case bool(object.External):
 		g.warn("%s is left out, because %s is external.", at, use.Source)
@@ -152,13 +153,9 @@ func (g *group) fileObject(c contents, folder string, use types.FileReferenceCon
 	case object.File != "":
 		g.mount(c, at, object.File)
 	case object.Environment == "":
-		c.files[at] = g.quoted(object.Content)
-	case isSet:
-		c.files[at] = g.quoted(value)
-		g.warn("The value of %s is written into the cluster file, as the text of %s.", object.Environment, at)
+		c.files[at] = referring(g.file.original.at("configs", use.Source, "content"), g.quoted(object.Content))
 	default:
-		g.warn("%s is left out, because the variable %s is not set.", at, object.Environment)
-		return
+		c.files[at] = referring("${"+object.Environment+"}", "")
 	}
 	if use.UID != "" || use.GID != "" || use.Mode != nil {
 		g.note("The owner and the mode of %s are not carried over. Set them with prepare if they matter.", at)

@@ -41,12 +41,25 @@ func (f *file) add(r rank, service, text string, items ...string) {
 }
 
 func (g *group) note(format string, args ...any) {
-	g.file.add(ordinary, g.Name, fmt.Sprintf(format, args...))
+	g.file.add(ordinary, g.Name, g.file.format(format, args))
 }
 
 // warn adds an important note.
 func (g *group) warn(format string, args ...any) {
-	g.file.add(important, g.Name, fmt.Sprintf(format, args...))
+	g.file.add(important, g.Name, g.file.format(format, args))
+}
+
+// format returns the text of a note, without the values of variables.
+func (f *file) format(format string, args []any) string {
+	var hidden []any
+	for _, arg := range args {
+		switch arg.(type) {
+		case string, error:
+			arg = f.hide(fmt.Sprint(arg))
+		}
+		hidden = append(hidden, arg)
+	}
+	return fmt.Sprintf(format, hidden...)
 }
 
 func (f *file) sortedNotes() []*note {

@@ -35,10 +35,11 @@ func (c *choices) flagOf(service string) string {
 type file struct {
 	choices
 
-	project *types.Project
-	folder  string   // in which the file will be
-	groups  []*group // in the order in which they start
-	notes   []*note
+	project  *types.Project
+	original *original
+	folder   string   // in which the file will be
+	groups   []*group // in the order in which they start
+	notes    []*note
 }
 
 // group is a service as a group of the cluster file.
@@ -53,7 +54,7 @@ type group struct {
 }
 
 // convert returns the cluster file for a folder.
-func convert(p *types.Project, c choices, folder string) (*file, error) {
+func convert(p *types.Project, o *original, c choices, folder string) (*file, error) {
 	clients := slices.Concat(c.clients, c.tests, c.loads)
 	for _, name := range clients {
 		if _, disabled := p.DisabledServices[name]; disabled {
@@ -63,7 +64,7 @@ func convert(p *types.Project, c choices, folder string) (*file, error) {
 			}
 		}
 	}
-	f := &file{choices: c, project: p, folder: folder}
+	f := &file{choices: c, project: p, original: o, folder: folder}
 	f.chooseServices(clients)
 	if err := f.checkLimits(); err != nil {
 		return nil, err
@@ -100,6 +101,7 @@ func convert(p *types.Project, c choices, folder string) (*file, error) {
 	for _, g := range f.groups {
 		g.convert()
 	}
+	f.noteIncluded()
 	return f, nil
 }
 

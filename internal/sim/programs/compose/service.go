@@ -22,18 +22,18 @@ func (g *group) convert() {
 		g.warn("With --installed, its Dockerfile is not read. Write what its ENV, WORKDIR, USER, ENTRYPOINT and COPY do as env, workdir, user, run and mount.")
 	}
 	g.command()
-	if n := g.GetScale(); n > 1 {
-		g.set("count", fmt.Sprint(n))
+	if n := g.GetScale(); n > 1 || hasVariable(fmt.Sprint(g.written("scale"), g.written("deploy", "replicas"))) {
+		g.set("count", referring(g.written("scale"), referring(g.written("deploy", "replicas"), fmt.Sprint(n))))
 		if g.name != g.Name {
 			g.note("The name of the service leads to the first replica. The replicas have the name of the group with -1, -2 and so on.")
 		}
 	}
 	g.aliases()
 	if g.User != "" {
-		g.set("user", scalar(g.User))
+		g.set("user", referring(g.written("user"), scalar(g.User)))
 	}
 	if folder := g.WorkingDir; path.IsAbs(folder) && !strings.Contains(folder, "${") {
-		g.set("workdir", scalar(folder))
+		g.set("workdir", referring(g.written("working_dir"), scalar(folder)))
 	} else if folder != "" {
 		g.note("working_dir is left out, because workdir cannot be such a path as %q.", folder)
 	}
@@ -48,7 +48,8 @@ func (g *group) command() {
 	if slices.Equal(g.Entrypoint, []string{""}) { // Docker takes this for none
 		g.Entrypoint = types.ShellCommand{}
 	}
-	whole := slices.Concat(g.Entrypoint, g.Command)
+	args := g.words(g.written("command"), g.Command)
+	whole := append(g.words(g.written("entrypoint"), g.Entrypoint), args...)
 	key := g.file.flagOf(g.Name)
 	if key == "client" {
 		key = "run"
@@ -58,11 +59,11 @@ func (g *group) command() {
 		if key != "run" {
 			g.set(key, "entrypoint")
 		}
-		if len(g.Command) > 0 {
-			g.set("args", g.list(g.Command))
+		if len(args) > 0 {
+			g.set("args", sequence(args))
 		}
 	case len(whole) > 0:
-		g.set(key, g.list(whole))
+		g.set(key, sequence(whole))
 	case g.Entrypoint != nil:
 		g.warn("The empty entrypoint is not carried over, because there is no command. Write one with %s.", key)
 	}
@@ -98,7 +99,7 @@ func (g *group) aliases() {
 		case strings.EqualFold(name, "localhost") || strings.ContainsFunc(name, func(c rune) bool { return !inHostName(c) }):
 			g.note("No other machine can reach it as %q.", name)
 		default:
-			aliases = append(aliases, name)
+			aliases = append(aliases, g.part(name, "container_name", "hostname", "networks"))
 			if slices.ContainsFunc(g.file.groups, func(other *group) bool { return other != g && slices.Contains(other.hostNames(), name) }) {
 				g.warn("The name %s leads only to the first of these services. Under Compose, such an alias "+
 					"leads to all of them.", name)
@@ -109,7 +110,7 @@ func (g *group) aliases() {
 		}
 	}
 	if len(aliases) > 0 {
-		g.set("aliases", g.list(aliases))
+		g.set("aliases", sequence(aliases))
 	}
 	if g.Hostname != "" && g.Hostname != g.name {
 		g.note("hostname is only an alias. The machine's own name is that of the group.")
@@ -118,17 +119,35 @@ func (g *group) aliases() {
 
 func (g *group) environment() {
 	var lines []string
-	for _, name := range slices.Sorted(maps.Keys(g.Environment)) {
+	var written types.MappingWithEquals                      // without the variables of env_file
+	_ = written.DecodeMapstructure(g.written("environment")) // it fails if the key is missing
+	for _, name := range slices.Sorted(maps.Keys(written)) {
 		switch value := g.Environment[name]; {
+		case hasVariable(name):
+			g.warn("The entry %s of environment is left out, because its name has a variable.", name)
 		case value == nil:
 			g.file.add(ordinary, g.Name, "Variables that have no value here are left out", name)
 		case name == "" || strings.ContainsAny(name, "= \x00") || strings.Contains(name, "${") || strings.Contains(*value, "\x00"):
 			g.note("The variable %q is left out, because a cluster file cannot have it.", name)
+		case written[name] == nil || (*written[name] == "${"+name+"}" && *value != ""):
+			g.file.original.values[name] = *value
+			lines = append(lines, scalar(name)+": "+referring("${"+name+"}", ""))
 		default:
-			lines = append(lines, scalar(name)+": "+g.literal(*value))
+			lines = append(lines, scalar(name)+": "+referring(*written[name], g.literal(*value)))
 		}
 	}
 	g.setBlock("env", lines)
+	var files []string
+	for _, f := range g.file.original.envFiles[g.Name] {
+		item := g.file.path(g.written("env_file"), f.Path)
+		if !f.Required {
+			item = "{path: " + item + ", required: false}"
+		}
+		files = append(files, item)
+	}
+	if len(files) > 0 {
+		g.set("env_file", sequence(files))
+	}
 }
 
 // handled has the keys of a service that are carried over, or that have a note of their own.

@@ -106,7 +106,16 @@ func (g *group) ready() {
 		}
 		return
 	}
-	value := "{run: " + g.list(check) + ", " + timing(g.HealthCheck) + "}"
+	written, isList := g.written("healthcheck", "test").([]any)
+	if !isList {
+		written = []any{"CMD-SHELL", g.written("healthcheck", "test")}
+	}
+	if len(check) > len(written) { // the word CMD-SHELL has become two
+		written = slices.Insert(slices.Clone(written), 1, nil)
+	} else {
+		written = written[1:]
+	}
+	value := "{run: " + sequence(g.words(written, check)) + ", " + timing(g.HealthCheck) + "}"
 	if peer := g.laterPeer(); peer != nil {
 		g.keys = append(g.keys, "# ready: "+value+" # may need "+peer.name)
 		g.warn("ready is commented out, because the check may need a service that would only start after it.")
@@ -157,11 +166,15 @@ func (g *group) ports() {
 	}
 	var ports []string
 	for _, port := range image.TCPPorts(exposed) {
-		ports = append(ports, fmt.Sprint(port))
+		number := fmt.Sprint(port)
+		from, _ := g.file.original.find([]any{g.written("ports"), g.written("expose")}, func(f field) bool {
+			return f.isLast && strings.TrimSuffix(f.value, "/tcp") == number
+		})
+		ports = append(ports, referring(from.text, number))
 	}
 	if len(ports) == 0 || len(ports) > mostListed {
 		g.set("ports", "auto")
 		return
 	}
-	g.set("ports", g.list(ports))
+	g.set("ports", sequence(ports))
 }

@@ -3,6 +3,7 @@ package compose
 import (
 	"bytes"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -36,16 +37,16 @@ func (g *group) quoted(text string) string {
 	if !utf8.ValidString(text) {
 		g.note("A text is not UTF-8, so its other bytes are read as Latin-1: %.40q.", text)
 	}
-	return strconv.Quote(strings.ReplaceAll(text, "${", "$${"))
+	return strconv.Quote(escaped(text))
 }
 
-func (g *group) list(words []string) string {
-	var items []string
-	for _, word := range words {
-		items = append(items, g.literal(word))
-	}
-	return "[" + strings.Join(items, ", ") + "]"
-}
+// escaped returns a text in which a cluster file finds no variables.
+func escaped(text string) string { return strings.ReplaceAll(text, "${", "$${") }
+
+func (g *group) list(words []string) string { return sequence(g.words(nil, words)) }
+
+// sequence joins items that are YAML already.
+func sequence(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
 
 func (g *group) set(key, value string) { g.keys = append(g.keys, key+": "+value) }
 
@@ -71,7 +72,7 @@ func oneLine(note string) string {
 
 func (f *file) text(now time.Time) []byte {
 	var b bytes.Buffer
-	b.WriteString("# Written by sim init. Variables and env_file were replaced by their values, so look for secrets before you commit it.\n")
+	b.WriteString("# Written by sim init. Each run takes the value of ${env NAME} from the shell or from .env.\n")
 	notes := f.sortedNotes()
 	for _, n := range notes {
 		if len(n.services) != 1 {
@@ -80,6 +81,9 @@ func (f *file) text(now time.Time) []byte {
 	}
 	// The date is ahead, so that a new certificate is valid even for a machine whose clock is behind.
 	fmt.Fprintln(&b, "date:", now.UTC().Truncate(time.Minute).Add(time.Hour).Format(time.RFC3339))
+	if f.folder != f.project.WorkingDir {
+		fmt.Fprintln(&b, "dotenv:", scalar(relative(f.folder, filepath.Join(f.project.WorkingDir, ".env"))))
+	}
 	if len(f.tests) > 0 {
 		b.WriteString("faults: [usual, new-address] # a container may return with another address\n")
 		b.WriteString("duration: 3s # of the faults; raise it if the tests take longer\n")

@@ -1,5 +1,5 @@
-# Written by sim init. Variables and env_file were replaced by their values, so look for secrets before you commit it.
-# Variables that are not set are replaced by nothing: NO_SUCH_VARIABLE.
+# Written by sim init. Each run takes the value of ${env NAME} from the shell or from .env.
+# Variables that are not set, and that a run may ask for: NO_SUCH_VARIABLE.
 # Left out without --profile debug: adminer.
 # 1cache.local, db, etcd1, etcd2: It gets only faults that databases and brokers survive as they are shipped. To widen them, add crash and power-loss to its faults, or write usual.
 # Services without replicas are left out: idle.
@@ -15,7 +15,7 @@ servers:
   db:
     # Not carried over: cap_add.
     # Of networks, only aliases are carried over. All machines share one network, and sim chooses their addresses.
-    image: postgres:16
+    image: "postgres:${env TAG}"
     aliases: [database, postgres, shop-db]
     files:
       /var/lib/postgresql/data/:
@@ -53,7 +53,6 @@ servers:
     # What a machine writes to ./logs is not shared, because each has a disk of its own.
     # The volume shared is not shared, because each machine has a disk of its own.
     # /var/run/docker.sock is left out, because a machine cannot reach the real system.
-    # The value of TOKEN is written into the cluster file, as the text of /run/secrets/token.
     # /run/secrets/vault is left out, because vault is external.
     # Its group is called web_2, because its own name is not valid or is taken.
     # The name of the service leads to the first replica. The replicas have the name of the group with -1, -2 and so on.
@@ -69,10 +68,10 @@ servers:
     user: 1000:1000
     workdir: /app
     env:
-      LEVEL: info
-      MISSING: ""
+      MISSING: "${env NO_SUCH_VARIABLE}"
       MODE: test
       PROMPT: "$${user} costs $5"
+    env_file: [./web.env]
     mount:
       /app: ./app
       /index: ./app/index.txt
@@ -80,7 +79,7 @@ servers:
       /app/node_modules/:
       /etc/web.conf: "port = 80\nname = $${name}\n"
       /logs/:
-      /run/secrets/token: "a\"b"
+      /run/secrets/token: "${env TOKEN}"
       /shared/:
     ports: [8080]
     restart: "no"
