@@ -8,13 +8,14 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
 
 // Accepted returns the remarks that a cluster file accepts, without looking at its other keys. The result is nil only
 // if there is no such file.
 func Accepted(path string) ([]string, error) {
-	text, err := readAtMost(path, mostFileBytes)
+	text, err := input.ClusterFile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {

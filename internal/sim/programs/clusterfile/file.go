@@ -3,13 +3,12 @@ package clusterfile
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
 	"time"
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
@@ -18,8 +17,6 @@ const (
 	usualDuration = 15 * time.Second
 	usualSettle   = 2 * time.Minute
 	longestTime   = 24 * time.Hour // the limit of schedules
-
-	mostFileBytes = 4 << 20
 )
 
 // leastFile tells those who have no servers what to write.
@@ -42,27 +39,13 @@ type file struct {
 
 // read reads and checks a cluster file.
 func read(path string) (*file, error) {
-	b, err := readAtMost(path, mostFileBytes)
+	b, err := input.ClusterFile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: no such file; docs/simulate/cluster-file.md says how to write one", path)
 	} else if err != nil {
 		return nil, err
 	}
 	return parse(path, b)
-}
-
-// readAtMost is os.ReadFile with a limit.
-func readAtMost(path string, limit int) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }()
-	b, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	if len(b) > limit {
-		return nil, fmt.Errorf("%s has more than the %d MiB that are possible", path, limit>>20)
-	}
-	return b, err
 }
 
 // parse checks the text of the cluster file at path, and reads the files that it names.

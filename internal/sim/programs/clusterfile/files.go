@@ -74,7 +74,7 @@ func (r *reader) fromBeside(s source) (all []source) {
 		r.fail(s.at, "a file needs a text, or one of copy and template, as in {copy: db.conf}")
 	case n != nil:
 		s.template, s.Expanded = r.beside(n, r.word(n, "template")), true
-		if s.Data, err = readAtMost(s.template, mostFileBytes); err == nil {
+		if s.Data, err = input.Template.Read(s.template); err == nil {
 			s.Data, err = input.Text(s.Data)
 		}
 		s.Data = []byte(r.withEnvironment(string(s.Data), n))
@@ -107,7 +107,7 @@ func copied(s source, from string, left *int) ([]source, error) {
 		return nil, fmt.Errorf("with %s the files have more than %d MiB; copy only what the program needs", from, mostBytes>>20)
 	}
 	if info.Mode().IsRegular() {
-		s.Data, err = readAtMost(from, mostBytes)
+		s.Data, err = input.File{What: "copied files", Bytes: mostBytes}.Read(from)
 		*left -= len(s.Data)
 		return []source{s}, err
 	}

@@ -126,13 +126,21 @@ func (o *original) load(ctx context.Context, paths, profiles []string) (*types.P
 
 	options, err := composecli.NewProjectOptions(paths,
 		composecli.WithOsEnv, composecli.WithConfigFileEnv, composecli.WithDefaultConfigPath,
-		composecli.WithEnvFiles(), composecli.WithDotEnv, composecli.WithDefaultProfiles(profiles...),
-		composecli.WithLoadOptions(o.record))
+		composecli.WithEnvFiles(), checkEnvFiles, composecli.WithDotEnv,
+		composecli.WithDefaultProfiles(profiles...), composecli.WithLoadOptions(o.record))
 	if err != nil {
 		return nil, nil, err
 	}
 	if len(options.ConfigPaths) == 0 {
 		return nil, nil, errors.New("there is no compose.yaml in this folder or above it; name the file")
+	}
+	copies, err := os.MkdirTemp("", "sim-init-")
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = os.RemoveAll(copies) }()
+	if err := checkFiles(options, copies); err != nil {
+		return nil, nil, err
 	}
 	p, err := options.LoadProject(ctx)
 	if err == nil {
