@@ -43,3 +43,4 @@ sectors: atomic
 warmup: 5s
 duration: 8s
 settle: 30s
+accept: [skipped-operations] # a broker may refuse some administrative requests

@@ -22,3 +22,4 @@ clients:
 faults: [crash, power-loss, stop, pause, partition, full-disk]
 duration: 2s
 settle: 5m
+accept: [server-exits] # a node ends when it cannot go on, and relies on a restart

@@ -34,3 +34,4 @@ faults: [usual, full-disk, fail-sync]
 warmup: 3s # the release does not survive all faults during the first start of a cluster
 duration: ${duration}
 settle: 5m
+accept: [server-exits] # a node ends when it cannot go on, and relies on a restart

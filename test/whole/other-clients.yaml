@@ -32,3 +32,4 @@ faults: [usual, full-disk, fail-sync, wall-jump]
 warmup: 3s
 duration: ${duration}
 settle: 90s
+accept: [server-exits] # a node ends when it cannot go on, and relies on a restart

@@ -15,3 +15,4 @@ faults: [usual, full-disk]
 warmup: 2500ms # the release does not survive all faults during the first start of a cluster
 duration: 6s
 settle: 5m
+accept: [server-exits] # a node ends when it cannot go on, and relies on a restart

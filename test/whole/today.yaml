@@ -28,3 +28,4 @@ damage: ${damage}
 warmup: 3s # first-start.yaml has faults before that
 duration: ${duration}
 settle: 5m
+accept: [server-exits] # a node ends when it cannot go on, and relies on a restart

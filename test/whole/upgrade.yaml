@@ -29,3 +29,4 @@ warmup: 3s # the release does not survive all faults during the first start of a
 duration: ${duration}
 settle: 5m
 rollback: false # no node can return once all are upgraded: see CHANGELOG.md
+accept: [server-exits] # a node ends when it cannot go on, and relies on a restart

@@ -31,3 +31,4 @@ clients:
 warmup: 2s
 duration: 10s
 settle: 1m
+accept: [skipped-operations] # a broker may refuse some administrative requests

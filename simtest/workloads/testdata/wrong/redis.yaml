@@ -11,3 +11,4 @@ clients:
 faults: none
 duration: 2s
 settle: 10s
+accept: [skipped-operations] # one flaw refuses commands
