@@ -65,8 +65,8 @@ func newReplay(r *explore.Registry) *cobra.Command {
 			if err != nil {
 				return BadInputf("replay: %w", err)
 			}
-			if why := r.Unaccepted(out); why != "" && out.Passed && diverged == nil {
-				addViolation(out, explore.NothingProven, why)
+			if diverged == nil && out.Passed && r.Unaccepted(out) != "" {
+				addViolation(out, explore.NothingProven, r.Unaccepted(out))
 			}
 			answer := replayOf(r, path, trace, out, diverged)
 			if asJSON {
