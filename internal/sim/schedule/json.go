@@ -22,7 +22,9 @@ const maxDepth = 16
 // Read reads the file of a schedule, as Parse does.
 func Read(path string) (Schedule, error) {
 	b, err := input.Schedule.ReadJSON(path, reflect.TypeFor[Schedule]())
-	if err != nil {
+	if refused, ok := errors.AsType[*input.RefusedError](err); ok {
+		return Schedule{}, fmt.Errorf("%w: %s", ErrSchedule, refused.Reason)
+	} else if err != nil {
 		return Schedule{}, err
 	}
 	return Parse(b)
