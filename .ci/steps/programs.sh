@@ -84,8 +84,8 @@ step_suites() {
   go_test -count=1 -v -run TestComposePage ./test/tutorial
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
     build_sim
-    FIXED=1 "$sim" init examples/compose/compose.yaml --tests e2e --installed --force -o "$out/fixed-compose.yaml"
-    "$sim" sweep "$out/fixed-compose.yaml" --seeds "$(capped 1..100)" --artefacts "$out/artefacts/compose"
+    "$sim" init examples/compose/compose.yaml --tests e2e --installed --force -o "$out/fixed-compose.yaml"
+    FIXED=1 "$sim" sweep "$out/fixed-compose.yaml" --seeds "$(capped 1..100)" --artefacts "$out/artefacts/compose"
   fi
   all_reached
 }
