@@ -192,6 +192,9 @@ const newEnding = ".new"
 // createWhole creates the data directory completely or not at all, even if the process is killed. The function
 // `create` fills a temporary directory next to the data directory, which is renamed when it is complete.
 func (c *Config) createWhole(ending string, create func(Config) error) error {
+	if target, err := os.Readlink(c.Data); err == nil { // the new directory would take the place of the link
+		return inputf("format: %s is a symbolic link to %s; choose a directory below it", c.Data, target)
+	}
 	made := *c
 	made.Data += ending
 	// If this directory exists, an earlier attempt was interrupted.

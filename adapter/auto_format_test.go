@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -144,6 +145,20 @@ func TestNodesFormatThemselves(t *testing.T) {
 	pods[2].stop()
 	if offset := produce(t, connect(t, pods[0].cfg), "after the loss"); offset != 1 {
 		t.Errorf("the next record has offset %d, so the first one was lost", offset)
+	}
+}
+
+// TestFormattingDoesNotReplaceALink checks that the records cannot land on the disk of the link instead of its target.
+func TestFormattingDoesNotReplaceALink(t *testing.T) {
+	t.Parallel()
+	c := managed(t, 1)[0]
+	c.Data = filepath.Join(t.TempDir(), "data")
+	if err := os.Symlink(t.TempDir(), c.Data); err != nil {
+		t.Skip(err)
+	}
+	err := adapter.ServeFormatted(t.Context(), c, &pod{})
+	if err == nil || !strings.Contains(err.Error(), "is a symbolic link") {
+		t.Errorf("the node ends with %v", err)
 	}
 }
 
