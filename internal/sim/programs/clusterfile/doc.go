@@ -16,6 +16,7 @@
 //	environment.go  ${env NAME} and env_file; secrets.go keeps their values out of saved failures
 //	yaml.go       values of the right shape, and errors with a line
 //	warnings.go   what is valid, but probably a slip
+//	accept.go     the remarks with which runs may pass
 //	digests.go    what identifies the programs; installed.go finds those of the real machine
 //	budget.go     limits for memory and time
 //	build.go      builds a program; module.go fetches one that has a version

@@ -83,7 +83,8 @@ func convert(p *types.Project, o *original, c choices, folder string) (*file, er
 	if len(clients) == 0 {
 		f.add(important, "", "There is no client, so only crashes fail a run. Name the service that runs your test suite with --tests, a load tool with --load, or a client of your own with --client.")
 	} else if len(clients) == len(c.loads) {
-		f.add(important, "", "A load checks nothing, so only crashes fail a run. Name the service that runs your test suite with --tests.")
+		f.add(important, "", "A load checks only that the servers answer after the faults. "+
+			"Name the service that runs your test suite with --tests.")
 	}
 	var commandless []string
 	for _, g := range f.groups {

@@ -87,6 +87,7 @@ func (f *file) text(now time.Time) []byte {
 	if len(f.tests) > 0 {
 		b.WriteString("faults: [usual, new-address] # a container may return with another address\n")
 		b.WriteString("duration: 3s # of the faults; raise it if the tests take longer\n")
+		b.WriteString("accept: [only-recovery] # remove this once some tests are listed under always\n")
 	}
 	for _, section := range []string{"servers", "clients"} {
 		heading := section + ":\n"
