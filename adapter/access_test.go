@@ -192,10 +192,11 @@ func TestProjectClientsNeedRules(t *testing.T) {
 	}
 	defer c.Close()
 	for topic, want := range map[string]engine.Code{"own": engine.None, "other": engine.TopicAuthorizationFailed} {
-		if r, err := c.ProduceOnce(ctx, topic, 0, batchOf("x"), time.Minute); err != nil || r.Err != want {
+		if r, err := c.ProduceOnce(ctx, topic, 0, batchOf("x"), time.Minute); !endedWith(want, r.Err, err) {
 			t.Errorf("producing to %s: %v, %v", topic, r.Err, err)
 		}
-		if r, err := c.Fetch(ctx, engine.FetchRequest{Topic: topic, MaxBytes: 1 << 20}, time.Minute); err != nil || r.Err != want {
+		request := engine.FetchRequest{Topic: topic, MaxBytes: 1 << 20}
+		if r, err := c.Fetch(ctx, request, time.Minute); !endedWith(want, r.Err, err) {
 			t.Errorf("reading %s: %v, %v", topic, r.Err, err)
 		}
 	}

@@ -123,12 +123,13 @@ func run[R any](ctx context.Context, c *Client, begin func(done func(R))) (resul
 	}
 }
 
-// Produce appends one batch and waits for the result. If ctx ends first, it returns the error
-// of ctx together with a result that says whether the batch may have been written.
+// Produce appends one batch and waits for the result. The error is nil only if the batch was acknowledged.
+// With ErrRequestFailed or the error of ctx, the result says whether the batch may have been written.
 func (c *Client) Produce(ctx context.Context, topic string, partition int32, batch []byte, timeout time.Duration) (client.ProduceResult, error) {
-	return acknowledged(run(ctx, c, func(done func(client.ProduceResult)) {
+	r, err := acknowledged(run(ctx, c, func(done func(client.ProduceResult)) {
 		c.client.Produce(topic, partition, batch, timeout, done)
 	}))
+	return r, requestError(topic, partition, r.Outcome, err)
 }
 
 // acknowledged replaces err by nil if the batch was acknowledged. The request has then succeeded,
@@ -142,9 +143,10 @@ func acknowledged(r client.ProduceResult, err error) (client.ProduceResult, erro
 
 // DeleteRecords deletes the oldest records of a partition: those with offsets below `offset`.
 func (c *Client) DeleteRecords(ctx context.Context, topic string, partition int32, offset int64, timeout time.Duration) (client.DeleteRecordsResult, error) {
-	return run(ctx, c, func(done func(client.DeleteRecordsResult)) {
+	r, err := run(ctx, c, func(done func(client.DeleteRecordsResult)) {
 		c.client.DeleteRecords(topic, partition, offset, timeout, done)
 	})
+	return r, requestError(topic, partition, r.Outcome, err)
 }
 
 // Partitions returns the numbers of a topic's partitions. If the topic does not exist, the

@@ -58,7 +58,7 @@ func (r Reader) Fetch(
 			"upgrade the node, or read aborted records, too, with --uncommitted (in Go: Client.Uncommitted)",
 			request.Topic, request.Partition, request.Offset, result.Node)
 	}
-	return result, err
+	return result, requestError(request.Topic, request.Partition, result.Outcome, err)
 }
 
 // ListOffsets is like Client.ListOffsets, at the reader's isolation level.
@@ -68,7 +68,8 @@ func (r Reader) ListOffsets(
 	request := engine.ListOffsetsRequest{
 		Topic: topic, Partition: partition, Timestamp: timestamp, ReadCommitted: !r.uncommitted,
 	}
-	return run(ctx, r.client, func(done func(client.ListOffsetsResult)) {
+	result, err := run(ctx, r.client, func(done func(client.ListOffsetsResult)) {
 		r.client.client.AskOffset(request, timeout, done)
 	})
+	return result, requestError(topic, partition, result.Outcome, err)
 }

@@ -52,7 +52,8 @@
 // An error matches ErrInput if the user has to change something: an invalid configuration, a port
 // that is in use, or a data directory that is unformatted, in use, or belongs to another node. The
 // text of such an error is one line that says what to do. The failed call has written nothing.
-// Every other error is a failure of the node or of the machine.
+// If the cluster refuses a Client's request to a partition, or does not answer it in time, the error
+// matches ErrRequestFailed. Every other error is a failure of the node or of the machine.
 //
 // # Known gaps
 //

@@ -64,9 +64,6 @@ func writeAndRead(ctx context.Context, server, topic string) error {
 	if err != nil {
 		return err
 	}
-	if answer.Err != engine.None {
-		return fmt.Errorf("the fetch has failed: %v", answer.Err)
-	}
 	for r, err := range record.RecordsFrom(0, answer.Batches) {
 		if err != nil {
 			return err

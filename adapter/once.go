@@ -43,13 +43,14 @@ func (c *Client) ProduceOnce(ctx context.Context, topic string, partition int32,
 		return none, err
 	}
 	left := max(timeout-time.Since(started), 0)
-	return acknowledged(run(ctx, c, func(done func(client.ProduceResult)) {
+	r, err := acknowledged(run(ctx, c, func(done func(client.ProduceResult)) {
 		key := onePartition{topic, partition}
 		if c.once.producers[key] == nil {
 			c.once.producers[key] = c.client.NewProducer(topic, partition, c.once.id.Load(), 0)
 		}
 		c.once.producers[key].Produce(batch, left, done)
 	}))
+	return r, requestError(topic, partition, r.Outcome, err)
 }
 
 // identify makes sure that the client has a producer id.

@@ -59,7 +59,7 @@ func TestQuotasHoldForAllClients(t *testing.T) {
 	send := func(limit time.Duration) client.ProduceResult {
 		t.Helper()
 		r, err := c.Produce(t.Context(), "demo", 0, batch, limit)
-		if err != nil {
+		if err != nil && r.Err == engine.None {
 			t.Fatal(err)
 		}
 		return r

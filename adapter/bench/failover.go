@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -226,10 +227,10 @@ func (f *failoverRun) send(ctx context.Context) (env.NodeID, error) {
 	b.Add(time.Now().UnixMilli(), nil, binary.BigEndian.AppendUint64(nil, f.sent))
 	r, err := f.client.ProduceOnce(ctx, clusterTopic, 0, b.Build(), patience)
 	switch {
+	case errors.Is(err, adapter.ErrRequestFailed):
+		return 0, fmt.Errorf("record %d: %v after %d attempts; output of the nodes: %s", f.sent, r.Err, r.Attempts, f.nodes.Output())
 	case err != nil:
 		return 0, err
-	case r.Err != engine.None:
-		return 0, fmt.Errorf("record %d: %v after %d attempts; output of the nodes: %s", f.sent, r.Err, r.Attempts, f.nodes.Output())
 	}
 	f.acked = append(f.acked, f.sent)
 	return r.Node, nil
@@ -238,18 +239,12 @@ func (f *failoverRun) send(ctx context.Context) (env.NodeID, error) {
 // readBack counts the acknowledged records that are missing or duplicated in the log.
 func (f *failoverRun) readBack(ctx context.Context, r *FailoverReport) error {
 	end, err := f.client.ListOffsets(ctx, clusterTopic, 0, engine.Latest, patience)
-	if err == nil && end.Err != engine.None {
-		err = fmt.Errorf("list offsets: %v", end.Err)
-	}
 	if err != nil {
 		return err
 	}
 	count := map[uint64]int{}
 	for next := int64(0); next < end.Offset; {
 		a, err := f.client.Fetch(ctx, engine.FetchRequest{Topic: clusterTopic, Offset: next, MaxBytes: 1 << 20}, patience)
-		if err == nil && a.Err != engine.None {
-			err = fmt.Errorf("fetch: %v", a.Err)
-		}
 		if err != nil {
 			return err
 		}

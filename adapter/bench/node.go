@@ -144,10 +144,7 @@ func (r *remote) produce(n, inFlight int) error {
 }
 
 func (r *remote) one() error {
-	response, err := r.client.Produce(context.Background(), r.topic, 0, r.batch, patience)
-	if err == nil && response.Err != engine.None {
-		err = refusal(response.Err)
-	}
+	_, err := r.client.Produce(context.Background(), r.topic, 0, r.batch, patience)
 	return err
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -57,10 +58,10 @@ then also deletes the records that were written in between.`,
 					args[0], partition, r.Err)
 			case r.Unknown:
 				return fmt.Errorf("delete-records %s/%d: %v: the records may or may not have been deleted; repeat the command", args[0], partition, r.Err)
+			case errors.Is(err, adapter.ErrRequestFailed):
+				return deletionRefused(r.Err, args[0], partition, args[2])
 			case err != nil:
 				return err
-			case r.Err != engine.None:
-				return deletionRefused(r.Err, args[0], partition, args[2])
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s/%d starts at offset %d\n", args[0], partition, r.LogStart)
 			return nil

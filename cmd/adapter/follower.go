@@ -105,7 +105,7 @@ func (f *follower) fetch(ctx context.Context) (client.FetchResult, error) {
 		// attempt.
 		err = nil
 	}
-	return r, err
+	return r, exceptCode(err)
 }
 
 // begin determines the offsets at which to start and to stop.
@@ -166,7 +166,7 @@ func (f *follower) bounds(ctx context.Context) (err error) {
 func (f *follower) offset(ctx context.Context, reader adapter.Reader, timestamp int64) (int64, error) {
 	started := time.Now()
 	r, err := reader.ListOffsets(ctx, f.topic, f.partition, timestamp, f.timeout)
-	if err == nil && r.Err != engine.None {
+	if errors.Is(err, adapter.ErrRequestFailed) {
 		err = fmt.Errorf("%s/%d: %s; %s", f.topic, f.partition, explainCode(r.Err), describeAttempts(r.Outcome, started))
 	}
 	return r.Offset, err

@@ -104,7 +104,7 @@ func (r *recorder) poll(ctx context.Context, request engine.FetchRequest, timeou
 	op := r.call(r.consumes(&request), checker.Fetch, request.Topic, request.Partition)
 	op.Offset = request.Offset
 	answer, err := r.reader.Fetch(ctx, request, timeout)
-	if err != nil {
+	if exceptCode(err) != nil {
 		return answer, err
 	}
 	op.HighWatermark, op.LogStart = max(answer.HighWatermark, 0), max(answer.LogStart, 0)
@@ -233,9 +233,18 @@ func (r *recorder) fetch(ctx context.Context, topic string, partition int32, fro
 	return op.Fetched, nil
 }
 
+// codeError replaces the error of a failed request by the explanation of its code.
 func codeError(err error, code engine.Code) error {
-	if err == nil && code != engine.None {
+	if errors.Is(err, adapter.ErrRequestFailed) {
 		return errors.New(explainCode(code))
+	}
+	return err
+}
+
+// exceptCode returns nil for the error of a failed request, and else err. The caller must handle the result's code.
+func exceptCode(err error) error {
+	if errors.Is(err, adapter.ErrRequestFailed) {
+		return nil
 	}
 	return err
 }

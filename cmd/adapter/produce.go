@@ -254,7 +254,7 @@ func deliver(ctx context.Context, c *adapter.Client, once bool, topic string, pa
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		err = nil
 	}
-	return r, err
+	return r, exceptCode(err)
 }
 
 // unique returns an error if a history is recorded and a line is equal to an earlier one. The
