@@ -65,3 +65,29 @@ func TestMergeShardsWithFewSeeds(t *testing.T) {
 		}
 	}
 }
+
+func TestAReportOfOtherSeedsReplacesNoShard(t *testing.T) {
+	swept := func(from, to, index uint64) *Report { return sweptShard(from, to, Shard{index, 2}) }
+	for name, c := range map[string]struct {
+		reports []*Report
+		missing uint64
+	}{
+		"two whole sweeps":     {[]*Report{swept(1, 10, 0), swept(1, 10, 1), swept(21, 30, 0), swept(21, 30, 1)}, 0},
+		"the later is partial": {[]*Report{swept(1, 10, 0), swept(1, 10, 1), swept(21, 30, 0)}, 5},
+		"an old report":        {[]*Report{swept(21, 30, 0), swept(1, 10, 1)}, 10},
+		"a shard in two parts": {[]*Report{swept(1, 20, 0), swept(1, 10, 1), swept(11, 20, 1)}, 0},
+		"only its second part": {[]*Report{swept(1, 20, 0), swept(11, 20, 1)}, 5},
+	} {
+		r, err := MergeShards(2, c.reports...)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		var missing uint64
+		for _, p := range r.Parts {
+			missing += p.Missing
+		}
+		if missing /= uint64(len(r.Scenarios)); missing != c.missing || r.Complete != (missing == 0) {
+			t.Errorf("%s: %d seeds are missing instead of %d, complete: %v", name, missing, c.missing, r.Complete)
+		}
+	}
+}
