@@ -21,8 +21,8 @@ type TLSConfig struct {
 	Key string `yaml:"key,omitempty"`
 
 	// Authority is the file with the certificates of the authorities that sign the certificates of
-	// nodes and clients. Anyone with a server certificate from such an authority can act as a node,
-	// so use an authority for this cluster alone. Default: none.
+	// nodes and clients. Without logins, anyone with a certificate from such an authority may do
+	// everything. With logins, only a server certificate for the host of a node may. Default: none.
 	Authority string `yaml:"authority,omitempty"`
 
 	// Clients says whether clients, including Kafka clients, use TLS: off, accept (each client

@@ -221,7 +221,7 @@ func (c *Config) asNode(ctx context.Context) (context.Context, error) {
 	if err != nil {
 		return ctx, err
 	}
-	return c.withTLS(rpc.WithNodeSecret(ctx, sentSecret(secrets)))
+	return c.withTLS(rpc.AsNode(ctx, sentSecret(secrets)))
 }
 
 // Login is the name and the password of a user.
@@ -253,7 +253,7 @@ func (n *Node) protect() {
 	checker := login.New(n.loginUsers())
 	var failedLogins dropping.LogLimit
 	n.protection = &protection{checker, &rpc.Guard{
-		Checker: checker, SuperUsers: n.cfg.superUsers(), NodeSecrets: n.secrets,
+		Checker: checker, SuperUsers: n.cfg.superUsers(), NodeSecrets: n.secrets, Nodes: n.network.Addresses,
 		Refused: func(user string) {
 			if failedLogins.Allows() {
 				n.log.Warn("a client could not log in", "user", user)

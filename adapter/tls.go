@@ -74,7 +74,8 @@ func checkAccess(ctx context.Context, nodes []engine.NodeInfo) error {
 		case errors.Is(err, rpc.ErrTLS):
 			return inputf("node %d answers at %s, but TLS does not work with it: %s", n.ID, n.Address, shortCause(err))
 		case rpc.Answers(err):
-			return inputf("node %d answers at %s, but does not recognize this node: security.nodeSecret must name a file with the same text on both (%s)", n.ID, n.Address, shortCause(err))
+			return inputf("node %d answers at %s, but does not recognize this node by its certificate, "+
+				"or by the same text in security.nodeSecret (%s)", n.ID, n.Address, shortCause(err))
 		}
 		return nil
 	})...)

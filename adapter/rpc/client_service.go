@@ -261,7 +261,7 @@ func (s *ClientService) Status(ctx context.Context, r *clientpb.StatusRequest) (
 	}
 	if r.GetSettings() {
 		answer.Begun = joined
-		for _, one := range s.settings {
+		for _, one := range s.settingsFor(ctx) {
 			answer.Settings = append(answer.Settings, &clientpb.Setting{Key: one.Key, Value: one.Value})
 		}
 	}

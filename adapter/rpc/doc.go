@@ -62,6 +62,6 @@
 // # Known gaps
 //
 // Without TLS and without a Guard, anyone who can reach the port can read, write, and pretend to be
-// a peer. Even with TLS, anyone who has a server certificate from the cluster's authority can
-// pretend to be a peer.
+// a peer. With TLS but without a Guard, anyone who has a server certificate from the cluster's
+// authority can pretend to be a peer. With a Guard, the certificate must be valid for the host of a node.
 package rpc

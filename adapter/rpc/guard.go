@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"crypto/hmac"
 	"errors"
 	"net"
 	"slices"
@@ -22,14 +21,16 @@ import (
 
 // Guard makes the clients of a server log in, and lets only nodes of the cluster use the services
 // for nodes. A client with a certificate that the cluster's authority has signed needs no password:
-// its name is the subject of the certificate. Whoever has a certificate for servers counts as a
-// node.
+// its name is the subject of the certificate. A certificate for servers counts as that of a node
+// only if it is valid for the host of a known node.
 type Guard struct {
 	Checker    *login.Checker
 	SuperUsers []string // principals that may do everything, such as "User:admin"
 	// NodeSecrets are the secrets by which other nodes are recognized. If there are none, every
-	// other node needs a certificate for servers.
+	// other node needs a certificate.
 	NodeSecrets [][]byte
+	// Nodes returns the addresses (host:port) of the known nodes. It may be called on any goroutine.
+	Nodes func() []string
 	// Refused is called with the name of the user after each failed login. It may be nil.
 	Refused func(user string)
 }
@@ -67,13 +68,12 @@ func (g *Guard) admit(ctx context.Context, method string) (context.Context, erro
 	}
 	l, isUser := parseLogin(header)
 	from := IdentityOf(ctx)
-	given, isNode := strings.CutPrefix(header, nodeScheme)
-	isNode = isNode && slices.ContainsFunc(g.NodeSecrets, func(secret []byte) bool { return hmac.Equal([]byte(given), []byte(proof(secret))) }) || !isUser && from.CheckServer() == nil
+	given, claimsNode := strings.CutPrefix(header, nodeScheme)
 	switch {
-	case isNode:
+	case claimsNode && g.knowsSecret(given), !isUser && g.certifiesNode(ctx, from):
 		return context.WithValue(ctx, callerKey{}, &access.Caller{Super: true}), nil
-	case strings.HasPrefix(method, "/"+raftpb.Raft_ServiceDesc.ServiceName+"/"):
-		return nil, status.Error(codes.Unauthenticated, "this service is only for nodes of the cluster: set the same security.nodeSecret on all nodes")
+	case claimsNode, strings.HasPrefix(method, "/"+raftpb.Raft_ServiceDesc.ServiceName+"/"):
+		return nil, refuseAsNode(from)
 	case !isUser && from.Principal() != "":
 		if err := g.Checker.Current(ctx); err != nil {
 			return nil, status.Error(codes.Unavailable, login.ErrUnavailable.Error())

@@ -118,8 +118,8 @@ tls:
   #key: node-1.key
 
   # The file with the certificates of the authorities that sign the certificates of nodes and
-  # clients. Anyone with a server certificate from such an authority can act as a node, so use an
-  # authority for this cluster alone.
+  # clients. Without logins, anyone with a certificate from such an authority may do everything.
+  # With logins, only a server certificate for the host of a node may.
   # Default: none.
   #authority: ca.crt
 
