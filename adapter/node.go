@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -295,7 +296,9 @@ func (n *Node) admit(done func(error)) {
 }
 
 // settings returns the settings that should be equal on all nodes.
-func (n *Node) settings() []rpc.Setting { return append(n.cfg.definition(), n.cfg.limits()...) }
+func (n *Node) settings() []rpc.Setting {
+	return slices.Concat(n.cfg.definition(), n.cfg.limits(), n.cfg.protectionSettings())
+}
 
 // logDifferences logs the settings that differ between nodes. A running cluster continues to work
 // despite such differences.

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/adapter"
-	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/input"
@@ -76,10 +75,10 @@ func nodeAddCommand() *cobra.Command {
 
 With --write, the command also writes the configuration file of the new node. On
 the new machine, run "adapter format" and then "adapter serve" with this file.
-If the command connects with TLS, the file names the certificate that the new
-node needs. Copy the keys kafka, kafkaAdvertised, kafkaListeners,
-autoCreateTopics, security and tuning from the file of another node, and change
-the addresses.
+The file demands the same logins and TLS as the other nodes, and names the
+certificate and the secret that the new node needs. Copy the keys kafka,
+kafkaAdvertised, kafkaListeners, autoCreateTopics and tuning from the file of
+another node, and change the addresses.
 The node then receives replicas of new topics; "adapter partition reassign"
 moves existing ones to it. If the node was already added, the command changes
 its address and rack.`, oneAddress,
@@ -93,9 +92,13 @@ its address and rack.`, oneAddress,
 				return err
 			}
 			n.chooseRack(a.errs, s, id, args[0])
-			c, err := n.config(ctx, a, s, id, args[0])
+			c, err := n.config(a, s, id, args[0])
 			if err != nil {
 				return err
+			}
+			if n.file != "" && !a.Protect(ctx, &c) {
+				fmt.Fprintf(a.errs, "the nodes do not report their protection: "+
+					"replace the sections security and tls in %s with those of another node\n", n.file)
 			}
 			f, err := n.create()
 			if err != nil {
@@ -118,11 +121,7 @@ its address and rack.`, oneAddress,
 			}
 			fmt.Fprintf(a.out, "node %d may join, at %s\n", id, args[0])
 			if n.file != "" {
-				if t := c.TLS; t.Certificate != "" {
-					fmt.Fprintf(a.out, "\nThe cluster uses TLS: put %s, %s and %s next to the configuration.\n", t.Certificate, t.Key, t.Authority)
-				}
-				fmt.Fprintf(a.out, "\nIf the other nodes have the keys kafka, kafkaAdvertised, kafkaListeners, autoCreateTopics, security or tuning in their files, copy them to %s, and change the addresses.\n", n.file)
-				fmt.Fprintf(a.out, "\nOn its machine:\n\n  adapter format --config %[1]s\n  adapter serve --config %[1]s\n", shell.Quote(n.file))
+				n.printSteps(a.out, &c)
 			}
 			return nil
 		})
@@ -133,6 +132,22 @@ its address and rack.`, oneAddress,
 	f.StringVar(&n.data, "data", "", "data `directory` for --write (default: node-N next to the file)")
 	f.StringVar(&n.admin, "admin", "", "`host:port` of /status and /metrics for --write (default: none)")
 	return cmd
+}
+
+// printSteps says what is left to do with the configuration that --write has written.
+func (n *newNode) printSteps(w io.Writer, c *adapter.Config) {
+	if t := c.TLS; t.Certificate != "" {
+		fmt.Fprintf(w, "\nThe cluster uses TLS: put %s, %s and %s next to the configuration.\n",
+			t.Certificate, t.Key, t.Authority)
+	}
+	if secret := c.Security.NodeSecret; secret != "" {
+		fmt.Fprintf(w, "\nThe cluster demands logins: put the nodes' secret next to the configuration, as %s.\n",
+			secret)
+	}
+	fmt.Fprintf(w, "\nIf the other nodes have the keys kafka, kafkaAdvertised, kafkaListeners, autoCreateTopics, "+
+		"tuning or security.sessionLifetime in their files, copy them to %s, and change the addresses.\n", n.file)
+	fmt.Fprintf(w, "\nOn its machine:\n\n  adapter format --config %[1]s\n  adapter serve --config %[1]s\n",
+		shell.Quote(n.file))
 }
 
 // oneAddress checks that "node add" has one argument: an address at which other nodes can reach the
@@ -185,14 +200,10 @@ func (n *newNode) chooseRack(warnings io.Writer, s *metadata.State, id env.NodeI
 }
 
 // config returns the configuration with which the new node finds the others.
-func (n *newNode) config(ctx context.Context, a *administration, s *metadata.State, id env.NodeID, address string) (adapter.Config, error) {
+func (n *newNode) config(a *administration, s *metadata.State, id env.NodeID, address string) (adapter.Config, error) {
 	c := adapter.Config{Cluster: s.Cluster(), Node: uint64(id), Data: n.data, Listen: address, Admin: n.admin, Log: "info", FirstNodes: a.FirstNodes()}
 	if c.Data == "" {
 		c.Data = fmt.Sprintf("node-%d", id)
-	}
-	if secure.FromContext(ctx) != nil {
-		name := fmt.Sprintf("node-%d", id)
-		c.TLS = adapter.TLSConfig{Certificate: name + ".crt", Key: name + ".key", Authority: "ca.crt"}
 	}
 	for one := range s.Nodes() {
 		if one.ID != id && one.State != metadata.Gone {
@@ -200,7 +211,7 @@ func (n *newNode) config(ctx context.Context, a *administration, s *metadata.Sta
 		}
 	}
 	c.Nodes = append(c.Nodes, adapter.NodeConfig{ID: uint64(id), Address: address, Rack: n.rack})
-	// The user copies the section security from another node, and the new node does not start unprotected until then.
+	// The protection is added later, and checked when the new node starts.
 	completed := c
 	completed.Security.Authentication = "none"
 	return c, completed.Validate()
