@@ -33,12 +33,11 @@ func (g *group) mounts() {
 		c.files[folder+"/"] = "" // Docker makes it if the image lacks it
 	}
 	var mounts, files []string
-	targets := []string{"volumes", "configs", "secrets", "working_dir"}
 	for _, at := range slices.Sorted(maps.Keys(c.mounts)) { // a folder comes before what is mounted in it
-		mounts = append(mounts, g.part(at, targets...)+": "+c.mounts[at])
+		mounts = append(mounts, g.target(at)+": "+c.mounts[at])
 	}
 	for _, at := range slices.Sorted(maps.Keys(c.files)) {
-		files = append(files, strings.TrimSpace(g.part(at, targets...)+": "+c.files[at]))
+		files = append(files, strings.TrimSpace(g.target(at)+": "+c.files[at]))
 	}
 	g.setBlock("mount", mounts)
 	g.setBlock("files", files)

@@ -92,6 +92,10 @@ func (g *group) hostNames() []string {
 }
 
 func (g *group) aliases() {
+	written := []any{g.written("container_name"), g.written("hostname"), g.written("networks")}
+	for _, other := range g.file.groups {
+		written = append(written, other.written("links"))
+	}
 	var aliases []string
 	for _, name := range g.hostNames() {
 		switch {
@@ -99,7 +103,7 @@ func (g *group) aliases() {
 		case strings.EqualFold(name, "localhost") || strings.ContainsFunc(name, func(c rune) bool { return !inHostName(c) }):
 			g.note("No other machine can reach it as %q.", name)
 		default:
-			aliases = append(aliases, g.part(name, "container_name", "hostname", "networks"))
+			aliases = append(aliases, g.part(name, written...))
 			if slices.ContainsFunc(g.file.groups, func(other *group) bool { return other != g && slices.Contains(other.hostNames(), name) }) {
 				g.warn("The name %s leads only to the first of these services. Under Compose, such an alias "+
 					"leads to all of them.", name)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -209,16 +210,26 @@ func (o *original) find(written any, suits func(field) bool) (_ field, found boo
 func byText(a, b field) int { return strings.Compare(a.text, b.text) }
 
 // part returns the YAML for a value that the loader has taken out of a longer text, such as the target of a volume.
-func (g *group) part(value string, keys ...string) string {
-	var written []any
-	for _, key := range keys {
-		written = append(written, g.written(key))
-	}
+func (g *group) part(value string, written ...any) string {
 	bare := strings.TrimSuffix(value, "/")
-	if f, found := g.file.original.find(written, func(f field) bool { return f.value == bare }); found {
-		return referring(f.text+value[len(bare):], "")
+	if f, found := g.file.original.find(written, func(f field) bool { return path.Clean(f.value) == bare }); found {
+		if !strings.HasSuffix(f.value, "/") {
+			f.text += value[len(bare):]
+		}
+		return referring(f.text, "")
 	}
 	return g.literal(value)
+}
+
+// target is like part for a path on the machine. That of a config or a secret may be relative to their usual folder.
+func (g *group) target(at string) string {
+	for _, kind := range [][2]string{{"configs", "/"}, {"secrets", "/run/secrets/"}} {
+		isRelative := func(f field) bool { return !path.IsAbs(f.value) && path.Join(kind[1], f.value) == at }
+		if f, found := g.file.original.find(g.written(kind[0]), isRelative); found {
+			return referring(kind[1]+f.text, "")
+		}
+	}
+	return g.part(at, g.written("volumes"), g.written("configs"), g.written("secrets"), g.written("working_dir"))
 }
 
 // path returns the YAML for a real path. One that begins with the working directory is a path in the project.

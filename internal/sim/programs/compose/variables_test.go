@@ -33,9 +33,12 @@ services:
     healthcheck: {test: "check ${A}"}
     ports: ["${PORT}:${PORT}"]
     volumes: ["${DIR:-./data}:/data", "${NONE}:/none", "/in/${A}"]
-    configs: [text, variable]
-    secrets: [key]
+    configs: [text, variable, {source: text, target: "${A}.conf"}]
+    secrets: [key, {source: key, target: "${A}.key"}]
   web:
+    links: ["db:${BARE}"]
+    working_dir: /srv/${A}/
+    volumes: ["./part:/srv/./${BARE}/"]
     build: .
     image: ${A}/web
     environment: {BARE: }
@@ -60,6 +63,7 @@ secrets: {key: {environment: BARE}}
 		"env_file: [../db.env, {path: ../absent.env, required: false}]", "env_file: [../db.env]",
 		`[/bin/sh, -c, "check ${env A}"]`, `[check, "${env A}"]`, `/data: "../${env DIR:-./data}"`,
 		`/text: "key = ${env A}"`, `/variable: "${env A}"`, `/run/secrets/key: "${env BARE}"`, "these variables: OWN.",
+		`"/${env A}.conf": `, `"/run/secrets/${env A}.key": `, `"/srv/${env A}/":`,
 	} {
 		if !strings.Contains(file, want) {
 			t.Errorf("%s is missing in\n%s", want, file)
