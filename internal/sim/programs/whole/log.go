@@ -36,6 +36,8 @@ func (p *process) wrote(writer *kernel.Process, text []byte) {
 	}
 	if writer != p.log.writer && p.log.writer != nil {
 		p.flush()
+	} else if len(p.log.partial) > 0 && p.m.server != nil && p.program.Traced && reportBegins.Match(text) {
+		p.flush() // the program has left a line unfinished
 	}
 	p.log.writer = writer
 	p.output(text)

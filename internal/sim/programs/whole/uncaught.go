@@ -70,12 +70,15 @@ func (p *process) watch(line string) {
 	r := &report{dialect: d, writer: p.log.writer, lines: []string{line}, at: now}
 	if d.begins == nodeTrailer {
 		r.lines = append(nodeReport(p.log.recent), line)
+		if len(r.lines) == 1 {
+			r.dialect = &bareNodeTrailer
+		}
 	}
 	if len(u.reports) == mostReports { // the last one may be that of the exit
 		u.reports = u.reports[:mostReports-1]
 	}
 	u.reports = append(u.reports, r)
-	if d.code == 0 || (d.code == u.childCode && now-u.childAt <= sim.Time(reportTime)) {
+	if r.code == 0 || (r.code == u.childCode && now-u.childAt <= sim.Time(reportTime)) {
 		p.confirm(r)
 	}
 }
@@ -153,10 +156,11 @@ func (p *process) judgeReport(r *report) (e programs.End, crashed bool) {
 
 // lacksPeer reports whether an exception comes from a connection that failed. In languages with exceptions, that is how
 // a server gives up at its start, and how a script waits for a database. Go and Rust return an error for it.
+// A server that loses only a thread has not given up: it goes on without that.
 func (r *report) lacksPeer(name string) bool {
 	isCause := func(line string) bool { return strings.HasPrefix(line, "Caused by: ") && peerAway.MatchString(line) }
 	hasCode := func(line string) bool { return strings.HasPrefix(line, "code: ") && peerAway.MatchString(line) }
-	return !strings.HasPrefix(name, "panic: ") &&
+	return !r.ofThread && !strings.HasPrefix(name, "panic: ") &&
 		(peerAway.MatchString(name) || slices.ContainsFunc(r.lines, isCause) || slices.ContainsFunc(r.lines, hasCode))
 }
 

@@ -69,6 +69,14 @@ func TestUncaughtExceptions(t *testing.T) {
 				"async def m(): asyncio.create_task(f()); await asyncio.sleep(9999)\nasyncio.run(m())",
 			"ZeroDivisionError",
 		},
+		"python3 thread without peer": {
+			python, "import threading, time\ndef f(): " + refused + "\n" +
+				"threading.Thread(target=f).start(); time.sleep(9999)",
+			"ConnectionRefusedError",
+		},
+		"python3 unfinished line": {
+			"python3 -S /source; sleep 9999", "print('loading', end='', flush=True); assert 0", "AssertionError",
+		},
 		"python3 logged":   {python, logs + "time.sleep(0.5); sys.exit(1)", ""},
 		"python3 gives up": {python, "def f():\n " + strings.ReplaceAll(logs, "\n", "\n ") + "sys.exit(1)\nf()", ""},
 		"python3 no peer":  {python, refused, ""},
@@ -113,6 +121,10 @@ func TestTheWordsOfOtherRuntimes(t *testing.T) {
 	for _, c := range []struct{ words, then, want string }{
 		{java, "sleep 9999", "java.lang.IllegalStateException: no"},
 		{java + "Caused by: java.net.ConnectException: Connection refused\n", "exit 1", ""},
+		{"Exception in thread \"poller\" java.net.ConnectException\n", "sleep 9999", "java.net.ConnectException"},
+		{"Node.js v20.1.0\n", "sleep 9999", ""},
+		{"Node.js v20.1.0\n", "exit 1", "an uncaught exception"},
+		{"^\nError: ECONNREFUSED\nNode.js v20.1.0\nError\nNode.js v20.1.0\n", "exit 1", "an uncaught exception"},
 		{ruby, "exit 1", "RuntimeError: a, at -e:1"},
 		{ruby, "sleep 9999", ""},
 		{thread + ruby, "sleep 9999", "RuntimeError: a"},

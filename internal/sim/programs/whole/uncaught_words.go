@@ -13,6 +13,8 @@ type dialect struct {
 	begins *regexp.Regexp // the first line of a report
 	// code, unless it is 0, is the exit code that must follow, because programs log the same words and go on.
 	code int
+	// ofThread says that only a thread has ended. Nothing starts that again.
+	ofThread bool
 	// names returns what was not caught, or "" if the lines are no such report after all.
 	names func(lines []string) string
 }
@@ -22,6 +24,7 @@ const pythonHeader = `(?:  \+ Exception Group )?Traceback \(most recent call las
 var (
 	rustPanic   = regexp.MustCompile(`^thread '.*?'(?: \(\d+\))? panicked at (.*)$`)
 	javaThread  = regexp.MustCompile(`^Exception in thread ".*?" (\S.*)$`)
+	javaMain    = regexp.MustCompile(`^Exception in thread "main" \S`)
 	nodeTrailer = regexp.MustCompile(`^Node\.js v\d+\.\d+\.\d+\S*$`)
 	nodeCaret   = regexp.MustCompile(`^\s*\^+$`)
 	rubyError   = regexp.MustCompile("^(\\S+:\\d+):in [`'].*?': (.*) \\(([A-Z][\\w:]*)\\)$")
@@ -50,17 +53,28 @@ var (
 
 var dialects = []dialect{
 	{begins: rustPanic, names: rustNames},
-	{begins: javaThread, names: func(lines []string) string { return javaThread.FindStringSubmatch(lines[0])[1] }},
+	{begins: javaMain, names: javaNames},
+	{begins: javaThread, ofThread: true, names: javaNames},
 	{begins: nodeTrailer, names: nodeNames},
-	{begins: pythonThread, names: func(lines []string) string { return pythonException(lastTraceback(lines)) }},
+	{
+		begins: pythonThread, ofThread: true,
+		names: func(lines []string) string { return pythonException(lastTraceback(lines)) },
+	},
 	{begins: pythonTraceback, code: 1, names: pythonNames},
 	{
-		begins: regexp.MustCompile(`^#<Thread:.*> terminated with exception\b`),
-		names:  func(lines []string) string { return rubyNames(lines[1:]) },
+		begins: regexp.MustCompile(`^#<Thread:.*> terminated with exception\b`), ofThread: true,
+		names: func(lines []string) string { return rubyNames(lines[1:]) },
 	},
 	{begins: rubyError, code: 1, names: rubyNames},
 	{begins: regexp.MustCompile(`^(?:panic|fatal error): `), code: 2, names: goNames},
 }
+
+// bareNodeTrailer is for Node's last line without a place in the source before it. A server may also greet with that.
+var bareNodeTrailer = dialect{begins: nodeTrailer, code: 1, names: nodeNames}
+
+// reportBegins matches a write with which a runtime begins its report.
+var reportBegins = regexp.MustCompile(
+	`^(?:Traceback \(most recent|Exception in thread |thread '|panic: |fatal error: )`)
 
 // dialectOf returns the dialect whose report begins with a line, or nil.
 func dialectOf(line string) *dialect {
@@ -89,6 +103,8 @@ func rustNames(lines []string) string {
 	return "panic: " + strings.TrimPrefix(rest, "'") // before Rust 1.73, the message was in this line
 }
 
+func javaNames(lines []string) string { return javaThread.FindStringSubmatch(lines[0])[1] }
+
 // nodeNames gets the lines from nodeReport. The error follows the line that points into the source.
 func nodeNames(lines []string) string {
 	if at := slices.IndexFunc(lines, nodeCaret.MatchString); at >= 0 && at+1 < len(lines) {
@@ -104,6 +120,8 @@ func nodeReport(before []string) (lines []string) {
 	for i, line := range before {
 		if nodeCaret.MatchString(withoutWriter(line)) {
 			from = max(i-sourceLines, 0)
+		} else if nodeTrailer.MatchString(withoutWriter(line)) { // that was an earlier report
+			from = len(before)
 		}
 	}
 	for _, line := range before[from:] {
