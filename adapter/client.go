@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,7 @@ type Client struct {
 	nodes  atomic.Pointer[[]engine.NodeInfo]
 
 	once *once
+	busy sync.Map // its keys are the producers that have records without a result
 }
 
 // attemptTimeout is how long one attempt to send a request may take. It is long because a disk may be
@@ -68,8 +70,14 @@ func Connect(ctx context.Context, servers []string, cfg client.Config) (*Client,
 	return c, nil
 }
 
-// Close ends the client and all its calls.
+// Close ends the client and all its calls. First it sends the records that its producers have accepted, and waits up to
+// 30 s for their results. Use Producer.Flush to wait longer, or to learn whether all were acknowledged.
 func (c *Client) Close() {
+	ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
+	defer cancel()
+	for p := range c.busy.Range {
+		p.(*Producer).finish(ctx)
+	}
 	c.loop.Stop()
 	<-c.loop.Done()
 	c.conns.Close()

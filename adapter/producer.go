@@ -164,9 +164,8 @@ const anyPartition int32 = -1
 // that all records share, so it must not block and must not call Send. Without it, Flush reports a
 // failure.
 //
-// Client.Close ends the producer, too. After that, Send returns ErrStopped. The records that were
-// accepted before and have no result yet never get one: `done` is not called for them, and Flush
-// returns ErrStopped.
+// Client.Close ends the producer, too. After that, Send returns ErrStopped. If a record has no result when
+// Close stops waiting, it never gets one: `done` is not called for it, and Flush returns ErrStopped.
 func (p *Producer) Send(ctx context.Context, r Record, done func(Delivery)) error {
 	return p.SendTo(ctx, anyPartition, r, done)
 }
@@ -190,6 +189,9 @@ func (p *Producer) SendTo(ctx context.Context, partition int32, r Record, done f
 		p.mu.Unlock()
 		p.client.loop.Submit(p.refresh) // the partition may be new, and the caller may try again
 		return err
+	}
+	if p.bytes == 0 {
+		p.client.busy.Store(p, nil)
 	}
 	p.bytes += size
 	wake := q.add(&r, size, done)
@@ -222,7 +224,9 @@ func (p *Producer) awaitRoom(ctx context.Context) error {
 // free removes an answered batch from the counts of waiting records and batches. It also wakes the
 // calls that wait in awaitRoom. The caller must hold mu.
 func (p *Producer) free(b *pendingBatch) {
-	p.bytes -= b.size
+	if p.bytes -= b.size; p.bytes == 0 {
+		p.client.busy.Delete(p)
+	}
 	if p.unanswered[b.flushes]--; p.unanswered[b.flushes] == 0 {
 		delete(p.unanswered, b.flushes)
 	}
@@ -260,13 +264,9 @@ func (p *Producer) choose(partition int32, key []byte, size int) (*partitionQueu
 func (p *Producer) Flush(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	last := p.flushes
-	p.flushes++
 	reported := p.reported
-	for p.unansweredUntil(last) {
-		if err := p.awaitRoom(ctx); err != nil {
-			return err
-		}
+	if err := p.awaitResults(ctx); err != nil {
+		return err
 	}
 	if p.reported = p.failed; p.failed == reported {
 		return nil
@@ -277,6 +277,32 @@ func (p *Producer) Flush(ctx context.Context) error {
 	}
 	return fmt.Errorf("topic %s: records that were not acknowledged: %d; the last one failed with %v, and %s",
 		p.topic, p.failed-reported, p.failure.Err, state)
+}
+
+// finish sends the accepted records without lingering, and waits for their results until ctx ends.
+func (p *Producer) finish(ctx context.Context) {
+	p.mu.Lock()
+	p.cfg.Linger = 0
+	queues := p.partitions
+	p.mu.Unlock()
+	for _, q := range queues {
+		p.client.loop.Submit(q.pump)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	_ = p.awaitResults(ctx) // a later Flush reports what is missing
+}
+
+// awaitResults waits until each batch that was begun before the call has a result. The caller must hold mu.
+func (p *Producer) awaitResults(ctx context.Context) error {
+	last := p.flushes
+	p.flushes++
+	for p.unansweredUntil(last) {
+		if err := p.awaitRoom(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // unansweredUntil reports whether a batch that was begun before a certain call of Flush still has

@@ -282,8 +282,7 @@ func TestFlushReportsFailures(t *testing.T) {
 	}
 }
 
-// TestProducerOfAClosedClient checks that no record is accepted after Client.Close, and that Flush does
-// not wait for records that were accepted before.
+// TestProducerOfAClosedClient checks that Close sends the records that were accepted, and that later ones are refused.
 func TestProducerOfAClosedClient(t *testing.T) {
 	t.Parallel()
 	c := singleNode(t, 1)
@@ -291,16 +290,20 @@ func TestProducerOfAClosedClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Send(t.Context(), adapter.Record{}, nil); err != nil {
+	offset := int64(-1)
+	if err := p.Send(t.Context(), adapter.Record{}, func(d adapter.Delivery) { offset = d.Offset }); err != nil {
 		t.Fatal(err)
 	}
 	c.Close()
+	if offset != 0 {
+		t.Errorf("the record that was accepted before Close has the offset %d", offset)
+	}
 	for i := range 3 {
 		if err := p.Send(t.Context(), adapter.Record{}, nil); !errors.Is(err, adapter.ErrStopped) {
 			t.Errorf("record %d after Close: %v", i, err)
 		}
 	}
-	if err := p.Flush(t.Context()); !errors.Is(err, adapter.ErrStopped) {
+	if err := p.Flush(t.Context()); err != nil {
 		t.Errorf("Flush after Close: %v", err)
 	}
 }
