@@ -58,10 +58,11 @@ func (m *Machine[S, C, R]) Digest(done func(machine.Digest)) {
 
 // BindDigests lets a state be compared only between nodes with the same executable, if the user's methods decide its
 // digest. Another build may compute other sums for equal states, which would stop them. The function `program` returns
-// a checksum of the executable.
+// a checksum of the executable. The nodes must also encode zero values alike, because encoding/gob numbers the types
+// in the order in which a process first uses them.
 func (k *Kind[S, C, R]) BindDigests(program func() uint64) {
 	if _, fingerprints := any(*new(S)).(fingerprinter); fingerprints || k.own || k.compared.CallsUser() {
-		k.shape = stable.Shape[S](digestFormat, uint64(k.version), program())
+		k.shape = stable.Shape[S](digestFormat, uint64(k.version), program(), stable.SumZeros[S]())
 	}
 }
 

@@ -123,6 +123,45 @@ func TestOwnMethodsAreComparedOnlyWithinOneExecutable(t *testing.T) {
 	}
 }
 
+// numbered begins its bytes with a number that belongs to the process, as encoding/gob does.
+type numbered struct{ value byte }
+
+var typeNumber byte
+
+func (*numbered) Apply(int) (int, error)           { return 0, nil }
+func (*numbered) UnmarshalBinary([]byte) error     { return nil }
+func (n *numbered) MarshalBinary() ([]byte, error) { return []byte{typeNumber, n.value}, nil }
+
+type numberedParts struct{ parts []numbered }
+
+func (*numberedParts) Apply(int) (int, error) { return 0, nil }
+
+func TestTheTypeNumbersOfAProcessAreNoDifference(t *testing.T) {
+	ignoresTypeNumbers(t, func(value byte) *numbered { return &numbered{value} })
+	ignoresTypeNumbers(t, func(value byte) *numberedParts { return &numberedParts{[]numbered{{value}}} })
+}
+
+func ignoresTypeNumbers[S State[int, int]](t *testing.T, with func(value byte) S) {
+	t.Helper()
+	differ := func(number, value byte) bool {
+		digest := func(number, value byte) machine.Digest {
+			typeNumber = number
+			k := kindOf(t, func() S { return with(value) }, 0)
+			k.BindDigests(func() uint64 { return 1 })
+			return digestOf(k, with(value))
+		}
+		first := digest(64, 1)
+		second := digest(number, value)
+		return first.Version == second.Version && first.Sum != second.Sum
+	}
+	if differ(65, 1) {
+		t.Errorf("%T: equal copies differ", with(0))
+	}
+	if !differ(64, 2) {
+		t.Errorf("%T: a difference is not found", with(0))
+	}
+}
+
 // gobbed writes its map in a random order.
 type gobbed struct{ values map[int]string }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/fnv"
 	"reflect"
+	"slices"
 	"sync"
 	"unsafe"
 )
@@ -124,6 +125,25 @@ func Shape[T any](with ...uint64) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(append(b, shapeOf(reflect.TypeFor[T]())...)) // writing to a hash never fails
 	return max(h.Sum64(), 1)
+}
+
+// SumZeros returns a checksum of the bytes that the types in T which encode themselves give for their zero values. It
+// ignores the order of the bytes.
+func SumZeros[T any]() uint64 { return sumZeros(reflect.TypeFor[T](), map[reflect.Type]bool{}) }
+
+func sumZeros(t reflect.Type, seen map[reflect.Type]bool) (sum uint64) {
+	if seen[t] {
+		return 0
+	}
+	seen[t] = true
+	if own := ownEncoding(t); own != nil {
+		b, _ := own.zero(t) // some types have no bytes for it
+		return Sum(slices.Sorted(slices.Values(b)))
+	}
+	for _, part := range partsOf(t) {
+		sum = joinSums(sum, sumZeros(part, seen))
+	}
+	return sum
 }
 
 // shapes has the result of shapeOf for each type, because every replica asks for it.
