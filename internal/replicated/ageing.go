@@ -21,16 +21,16 @@ const (
 	// keptTicks is the age at which an id may be forgotten. The first tick may follow at once, so that takes 70 to 90
 	// seconds. The manual promises a minute, which leaves room for a clock that runs fast.
 	keptTicks = 15
-	// MaxIDs is the number of ids at which new ones wait. With 10,000 a second, a state has up to RememberedIDs and
+	// maxIDs is the number of ids at which new ones wait. With 10,000 a second, a state has up to RememberedIDs and
 	// those of 90 seconds. The rest is for elections and restarts.
-	MaxIDs = 1_200_000
+	maxIDs = 1_200_000
 )
 
 // isOld reports whether an id may be forgotten for a newer one.
 func (o *once) isOld(u *used) bool { return !o.timed || o.ticks-u.tick >= keptTicks }
 
 // hasNoRoom reports whether new ids have to wait.
-func (o *once) hasNoRoom() bool { return o.order.Len() >= MaxIDs }
+func (s *state[S, C, R]) hasNoRoom() bool { return s.once.order.Len() >= s.kind.MaxIDs }
 
 // forgetOld forgets the ids that are old, and not among the last RememberedIDs.
 func (o *once) forgetOld() {

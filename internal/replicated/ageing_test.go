@@ -61,13 +61,13 @@ func TestNewIDsWaitForRoom(t *testing.T) {
 	shorttest.Skip(t)
 	l := newTimedLog(t)
 	for range keptTicks + 2 {
-		if l.others(10_000*int(tickTime/time.Second+1), 8); l.once.hasNoRoom() {
+		if l.others(10_000*int(tickTime/time.Second+1), 8); l.hasNoRoom() {
 			t.Fatalf("there is no room after %d ticks", l.once.ticks)
 		}
 		l.tick(1)
 	}
 	l.expect(l.fresh(), "known", accepted, 1)
-	l.others(MaxIDs-l.once.order.Len(), 0)
+	l.others(maxIDs-l.once.order.Len(), 0)
 	l.expect(l.fresh(), "new", noRoom, 0)
 	l.expect(l.fresh(), "known", accepted, 1)
 	l.tick(1)

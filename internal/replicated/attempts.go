@@ -69,16 +69,16 @@ func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, c Call, timeout t
 	tries := c.Tries
 	entry := k.forAllNodes(n, g, c.Entry)
 	m := k.serving(n, g)
-	if id, _ := cut(entry[1:]); m != nil && m.State().once.hasNoRoom() && m.State().once.find(id) == nil {
+	if id, _ := cut(entry[1:]); m != nil && m.State().hasNoRoom() && m.State().once.find(id) == nil {
 		done(Answer{Code: engine.ThrottlingQuotaExceeded, NoRoom: true, Group: g}) // so waiting adds nothing to the log
 		return
 	}
 	st := stamp{since: tries.since, repeated: tries.open > 0}
 	stamped := true
 	switch {
-	case (m != nil && m.State().once.timed) || tries.timed || n.EveryNodeKnows(announce.TimedIDs):
+	case (m != nil && m.State().once.timed) || tries.timed || k.mayUse(n, announce.TimedIDs):
 		entry = st.timedOnto(entry, c.Content)
-	case (m != nil && m.State().once.stamped) || tries.turned > 0 || n.EveryNodeKnows(announce.Stamps):
+	case (m != nil && m.State().once.stamped) || tries.turned > 0 || k.mayUse(n, announce.Stamps):
 		entry = st.onto(entry)
 	default:
 		stamped = false
@@ -96,6 +96,11 @@ func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, c Call, timeout t
 		}
 		done(a)
 	})
+}
+
+// mayUse reports whether entries may use a feature.
+func (k *Kind[S, C, R]) mayUse(n *engine.Node, f announce.Feature) bool {
+	return !k.Withheld.Has(f) && n.EveryNodeKnows(f)
 }
 
 func (tries *Attempts) count(stamped bool, by int) {

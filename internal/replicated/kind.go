@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/memstate"
@@ -55,6 +56,13 @@ type Kind[S State[C, R], C, R any] struct {
 	// version of the program.
 	Peers *Peers
 
+	// Withheld has the features that ProposeOnce does not use, as if a node lacked them. Only tests set it.
+	Withheld announce.Features
+
+	// MaxIDs is the number of ids at which new ones wait. It is above RememberedIDs, and equal on all nodes. Only tests
+	// change it.
+	MaxIDs int
+
 	// Live has what needs more than an event loop. It is nil in the simulator.
 	Live *Live
 }
@@ -78,7 +86,7 @@ type Live struct {
 // NewKind returns the Kind of the states that the function `fresh` makes. It returns an error if a field
 // of the state, of the commands or of the results cannot be kept.
 func NewKind[S State[C, R], C, R any](fresh func() S, version int) (*Kind[S, C, R], error) {
-	k := &Kind[S, C, R]{fresh: fresh, version: version}
+	k := &Kind[S, C, R]{fresh: fresh, version: version, MaxIDs: maxIDs}
 	var err error
 	if k.states, err = stable.New[S](); err != nil {
 		return nil, fmt.Errorf("the state cannot be replicated: %w", err)

@@ -71,7 +71,7 @@ func (s *state[S, C, R]) applyOnce(index uint64, data []byte, content uint64) []
 		s.once.renew(u, index, s.now())
 		return s.repeat(u, id, command, content)
 	}
-	if s.once.hasNoRoom() {
+	if s.hasNoRoom() {
 		return []byte{noRoom}
 	}
 	u := &used{

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
@@ -44,27 +45,44 @@ func startPayroll(t *testing.T, log io.Writer) (*payrollNode, lockstep.Config) {
 	return startAs(t, cfg, newPayroll), cfg
 }
 
-// startWithoutStamps returns four nodes of a cluster of five. They have not heard the fifth since they started, so they
-// do not know its program, and keep the rules of a cluster that is being upgraded. Some have no copy of the state.
-func startWithoutStamps(t *testing.T) []*payrollNode {
+// startFive starts a cluster of five nodes, of which some have no copy of the state.
+func startFive(t *testing.T) *testCluster[*payroll, payment, string] {
 	var addresses []string
 	for range 5 {
 		addresses = append(addresses, livetest.Address(t))
 	}
 	c := newCluster(t, newPayroll, func(cfg *lockstep.Config) {
-		cfg.Nodes, cfg.Address, cfg.Log = addresses, "", slog.New(slog.DiscardHandler)
+		cfg.Nodes = addresses
+		cfg.Address = ""
+		cfg.Log = slog.New(slog.DiscardHandler)
 	})
 	c.start(4)
 	c.start(5)
-	for _, n := range c.nodes {
-		succeeds(t, n.Read(limited(t), "", func(*payroll) error { return nil }))
+	return c
+}
+
+type payrollKind = replicated.Kind[*payroll, payment, string]
+
+// changeKind changes the Kind of a running node, on its event loop.
+func changeKind(t *testing.T, n *payrollNode, change func(*payrollKind)) {
+	t.Helper()
+	_, err := private[replicated.Host](n, "host").Ask(limited(t), replicated.Request{
+		Serve: func(_ *engine.Node, done func(replicated.Answer)) {
+			change(private[*payrollKind](n, "kind"))
+			done(replicated.Answer{})
+		},
+	})
+	succeeds(t, err)
+}
+
+// startWithoutStamps returns five nodes that keep the rules from before stamps. To stop one of them would not do,
+// because after some seconds the others presume that it knows stamps.
+func startWithoutStamps(t *testing.T) []*payrollNode {
+	nodes := startFive(t).nodes
+	for _, n := range nodes {
+		changeKind(t, n, func(k *payrollKind) { k.Withheld = 1<<announce.Stamps | 1<<announce.TimedIDs })
 	}
-	c.stop(5)
-	for number := 1; number <= 4; number++ {
-		c.stop(number)
-		c.start(number)
-	}
-	return c.nodes[:4]
+	return nodes
 }
 
 // losing returns a node that loses the first answer to a command that was applied. It calls `meanwhile` before it notices.
@@ -144,20 +162,50 @@ func TestARepetitionAfterTooManyIDs(t *testing.T) {
 	paysOnce(ctx, t, impatient, payment{To: "bob"}, lockstep.ErrForgotten)
 }
 
+// TestNewIDsWaitOnALiveNode fills a state. Repetitions and other commands go on, and the ids age without any calls.
+func TestNewIDsWaitOnALiveNode(t *testing.T) {
+	shorttest.Skip(t)
+	t.Parallel()
+	n, _ := startPayroll(t, io.Discard)
+	changeKind(t, n, func(k *payrollKind) { k.MaxIDs = replicated.RememberedIDs + 1 })
+	ctx, end := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer end()
+	paysOnce(ctx, t, n, payment{To: "ada"}, nil)
+	payOthers(t, n, "other", replicated.RememberedIDs, 0)
+
+	short, cancel := context.WithCancel(ctx)
+	defer cancel()
+	attempts := 0
+	impatient := through(n, meddler{meddle: func(ask func() replicated.Answer) replicated.Answer {
+		a := ask()
+		if attempts++; attempts == 2 {
+			cancel()
+		}
+		return a
+	}})
+	_, err := impatient.ProposeOnce(short, "", "bob", payment{To: "bob"})
+	if !errors.Is(err, context.Canceled) || errors.Is(err, lockstep.ErrOutcomeUnknown) ||
+		!strings.Contains(err.Error(), "no room for a new id") {
+		t.Fatalf("a new id in a full state gets %v", err)
+	}
+
+	var waiting sync.WaitGroup
+	waiting.Go(func() { paysOnce(ctx, t, n, payment{To: "bob"}, nil) })
+	paysOnce(ctx, t, n, payment{To: "ada"}, nil)
+	succeeds(t, errorOf(n.Propose(ctx, "", payment{To: "eve"})))
+	succeeds(t, n.Read(ctx, "", func(p *payroll) error {
+		if p.paid["bob"] != 0 {
+			t.Error("a new id has not waited, or other commands have waited for it")
+		}
+		return nil
+	}))
+	waiting.Wait()
+}
+
 // TestAReusedIDOnEveryNode has nodes without a copy. In the end, they cannot know the program of a node that is down.
 func TestAReusedIDOnEveryNode(t *testing.T) {
 	t.Parallel()
-	var addresses []string
-	for range 5 {
-		addresses = append(addresses, livetest.Address(t))
-	}
-	c := newCluster(t, newPayroll, func(cfg *lockstep.Config) {
-		cfg.Nodes = addresses
-		cfg.Address = ""
-		cfg.Log = slog.New(slog.DiscardHandler)
-	})
-	c.start(4)
-	c.start(5)
+	c := startFive(t)
 	ctx := limited(t)
 	refused := func(n *payrollNode) bool {
 		paysOnce(ctx, t, n, payment{To: "ada"}, nil)
