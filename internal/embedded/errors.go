@@ -39,6 +39,9 @@ func explainAnswer(a replicated.Answer) string {
 		return "the state has no room for a new id until older ones have been kept for a minute; " +
 			"more states (Config.Partitions) take more ids"
 	}
+	if a.Early {
+		return "the first id of a state waits some seconds for the other nodes to start"
+	}
 	if a.Held {
 		return "earlier commands wait for a slow read or save of the state on this node"
 	}

@@ -80,6 +80,11 @@ func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, c Call, timeout t
 		entry = st.timedOnto(entry, c.Content)
 	case (m != nil && m.State().once.stamped) || tries.turned > 0 || k.mayUse(n, announce.Stamps):
 		entry = st.onto(entry)
+	case k.Live != nil && m != nil && !n.EveryNodeKnows(announce.Requests):
+		// Every program has that feature, so a node is about to announce itself, or to count as away. An id without a
+		// stamp would lose the checksum of its command, and its reuse would never be noticed.
+		done(Answer{Code: engine.ThrottlingQuotaExceeded, Early: true, Group: g})
+		return
 	default:
 		stamped = false
 	}

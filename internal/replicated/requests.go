@@ -17,6 +17,7 @@ type Answer struct {
 	Unknown bool // the command may have been executed, or may still be
 	Differs bool // this node's replica has stopped, because the replicas differ
 	NoRoom  bool // the id is new, and has to wait until the state may forget others
+	Early   bool // the first id of a state waits for the announcement of a node
 	Unheard bool // the node that cannot read the command does not answer, and may have been updated
 	Result  []byte
 	Group   env.GroupID

@@ -207,9 +207,12 @@ func TestAReusedIDOnEveryNode(t *testing.T) {
 	t.Parallel()
 	c := startFive(t)
 	ctx := limited(t)
+	calls := 0
 	refused := func(n *payrollNode) bool {
-		paysOnce(ctx, t, n, payment{To: "ada"}, nil)
-		_, err := n.ProposeOnce(ctx, "", "ada", payment{To: "bob"})
+		calls++
+		id := fmt.Sprint("ada", calls) // the first one may have had no stamp
+		paysOnce(ctx, t, n, payment{To: id}, nil)
+		_, err := n.ProposeOnce(ctx, "", id, payment{To: "bob"})
 		return errors.Is(err, lockstep.ErrIDReused) && !errors.Is(err, lockstep.ErrOutcomeUnknown)
 	}
 	if !livetest.Eventually(func() bool { return refused(c.nodes[0]) }) { // once it has heard all others
@@ -221,6 +224,28 @@ func TestAReusedIDOnEveryNode(t *testing.T) {
 		if !refused(c.start(number)) {
 			t.Errorf("node %d does not refuse a reused id", number)
 		}
+	}
+}
+
+// TestTheReuseOfAnEarlyID uses the first id of a state just after a start, when a node has not been heard yet.
+func TestTheReuseOfAnEarlyID(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, newPayroll, func(cfg *lockstep.Config) { cfg.Log = slog.New(slog.DiscardHandler) })
+	ctx := limited(t)
+	read := func(*payroll) error { return nil }
+	for _, n := range c.nodes[:3] {
+		succeeds(t, n.Read(ctx, "", read))
+	}
+	c.stop(3)
+	c.stop(1)
+	n := c.start(1)
+	succeeds(t, n.Read(ctx, "", read))
+	paysOnce(ctx, t, n, payment{To: "ada"}, nil)
+	c.start(3)
+	if !livetest.Eventually(func() bool {
+		return errors.Is(errorOf(n.ProposeOnce(ctx, "", "ada", payment{To: "bob"})), lockstep.ErrIDReused)
+	}) {
+		t.Error("the reuse of the id is not noticed")
 	}
 }
 
