@@ -21,3 +21,4 @@ clients:
     count: 2
 warmup: 3s # the first start creates the files
 duration: 5s
+accept: [unsupported-calls] # MariaDB tries asynchronous I/O and some socket options, and does without them

@@ -20,3 +20,4 @@ clients:
 faults: none
 duration: 3s
 settle: 20s
+accept: [unsupported-calls] # MariaDB tries asynchronous I/O and some socket options, and does without them
