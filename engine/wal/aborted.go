@@ -170,7 +170,10 @@ func WithoutAborted(batches []byte, aborted []Aborted) []byte {
 	}
 	set := newAbortedSet(aborted)
 	out := make([]byte, 0, len(batches))
-	for batch := range record.Batches(batches) { // the reader finds the error in a malformed rest again
+	for batch, malformed := range record.Batches(batches) {
+		if malformed != nil {
+			return append(out, batch...) // the reader finds the error in this rest again
+		}
 		if h, err := record.ParseHeader(batch); err == nil && !h.Control() && set.hides(&h) {
 			batch = record.Emptied(batch, h.MaxTimestamp)
 		}

@@ -149,10 +149,10 @@ func TestARepetitionAfterTooManyIDs(t *testing.T) {
 		paysOnce(ctx, t, n, payment{To: "eve"}, nil)
 		payOthers(t, n, "other", replicated.RememberedIDs, 0)
 		paysOnce(ctx, t, n, payment{To: "eve"}, nil)
-		time.Sleep(2 * time.Second) // the metric is updated once a second
+		time.Sleep(2 * time.Second) //nolint:forbidigo // the metric is updated once a second
 		left := fmt.Sprintf("\nlockstep_remembered_ids{partition=\"0\"} %d\n", replicated.RememberedIDs)
 		for ctx.Err() == nil && !strings.Contains(page(t, cfg, "/metrics"), left) {
-			time.Sleep(time.Second)
+			time.Sleep(time.Second) //nolint:forbidigo // the ids age in real time, for over a minute
 		}
 		if kept := time.Since(began); kept < time.Minute {
 			t.Errorf("ids are forgotten after %v", kept)

@@ -154,7 +154,7 @@ func hasVariable(text string) bool {
 
 // references translates a text from the syntax of Compose to that of cluster files.
 func references(text string) string {
-	result := ""
+	var result strings.Builder
 	literal := ""
 	for piece, isVariable := range pieces(text) {
 		if !isVariable {
@@ -162,15 +162,15 @@ func references(text string) string {
 			continue
 		}
 		kept := strings.TrimRight(literal, "$") // a dollar would escape the reference
-		result += escaped(kept) + strings.Repeat("${env $}", len(literal)-len(kept))
+		result.WriteString(escaped(kept) + strings.Repeat("${env $}", len(literal)-len(kept)))
 		literal = ""
 		if name, inBraces := strings.CutPrefix(piece, "${"); inBraces {
-			result += "${env " + name
+			result.WriteString("${env " + name)
 		} else {
-			result += "${env " + piece[1:] + "}"
+			result.WriteString("${env " + piece[1:] + "}")
 		}
 	}
-	return result + escaped(literal)
+	return result.String() + escaped(literal)
 }
 
 // referring returns a text of the files as YAML if it has variables, and else the YAML of its value.
