@@ -4,6 +4,7 @@ import itertools
 import re
 import socket
 import sys
+from contextlib import suppress
 from threading import Event, Thread
 
 postgres = sys.argv[1] == "postgres"
@@ -43,7 +44,7 @@ def change(request: bytes, refuse: Event) -> bytes:
 
 
 def pass_answers(server: socket.socket, client: socket.socket, refuse: Event) -> None:
-    with server, client:
+    with suppress(OSError), server, client:
         while answer := server.recv(1 << 16):
             if refuse.is_set():
                 refuse.clear()
@@ -52,12 +53,16 @@ def pass_answers(server: socket.socket, client: socket.socket, refuse: Event) ->
 
 
 def pass_requests(client: socket.socket) -> None:
-    server = socket.create_connection(("db", port))
+    try:
+        server = socket.create_connection(("db", port))
+    except OSError:  # the database is still starting
+        client.close()
+        return
     refuse = Event()
     Thread(target=pass_answers, args=[server, client, refuse]).start()
     head_size = 4  # PostgreSQL's first message has no type
     try:
-        with client.makefile("rb") as stream:
+        with suppress(OSError), client.makefile("rb") as stream:
             while head := stream.read(head_size):
                 if postgres:
                     tag = head[:-4]
@@ -68,7 +73,8 @@ def pass_requests(client: socket.socket) -> None:
                     size = int.from_bytes(head[:3], "little")
                 server.sendall(frame(tag, change(stream.read(size), refuse)))
     finally:
-        server.shutdown(socket.SHUT_WR)
+        with suppress(OSError):
+            server.shutdown(socket.SHUT_WR)
 
 
 listener = socket.create_server(("", port))
