@@ -39,7 +39,12 @@ func (r *reader) replaceEnvironment(top *yaml.Node, keys map[string]*yaml.Node) 
 	if keys["dotenv"] == nil {
 		r.real.files = []*yaml.Node{{Kind: yaml.ScalarNode, Value: ".env", Line: 1}}
 	}
+	checked := map[*yaml.Node]bool{} // many settings may be aliases of one long list
 	for _, setting := range r.entries(keys["settings"], "settings", "cache-size: [1000, 10]") {
+		if checked[setting.value] {
+			continue
+		}
+		checked[setting.value] = true
 		if slices.ContainsFunc(items(setting.value), func(n *yaml.Node) bool { return refers(n.Value) }) {
 			r.fail(setting.key, "a setting cannot have ${env}, because schedules would keep the value")
 		}
