@@ -46,7 +46,7 @@ var elsewhere = []exception{
 
 	{dir: "simtest", names: "TestFlawed|TestObserver|TestWorkers", step: child},
 	{dir: "simtest/programs", names: "TestChance|TestFlawedPrograms|TestLonelyClient|TestMockInACleanup|TestPlanted|TestSilent|TestTable", step: child},
-	{dir: "simtest/whole", names: "TestForgets|TestKept|TestWrongAddress", step: child},
+	{dir: "simtest/whole", names: "TestElsewhere|TestForgets|TestKept|TestWarned|TestWrongAddress", step: child},
 	{dir: "test/expect", names: "TestKitStory|TestProgramsStory|TestWholeStory", step: child},
 	{dir: "test/internal/faults", names: "TestProbesAsGoroutines", step: child},
 
