@@ -55,10 +55,6 @@ shrink *ARGS:
 mutants *ARGS:
     go run ./cmd/sim mutants {{ARGS}}
 
-# Change the source at random and list what no oracle notices.
-mutate *ARGS:
-    go run ./cmd/sim mutate {{ARGS}}
-
 # The same seeds on arm64, under qemu's user emulation: the same hashes.
 arm64 *SEEDS:
     scripts/arm64.sh {{SEEDS}}

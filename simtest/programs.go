@@ -34,7 +34,7 @@ func UsualFaults() (names []string) { return programs.UsualFaults() }
 func init() { harness.ProgramsTool = withEngine }
 
 // engineCommands are the commands that only package sim/cli has. None of them runs the programs of a test.
-var engineCommands = []string{"bench", "check", "crashpoints", "mutants", "mutate"}
+var engineCommands = []string{"bench", "check", "crashpoints", "mutants"}
 
 // withEngine returns a tool for programs that also has the commands of the engine.
 func withEngine(r *core.Registry) *harness.Tool {

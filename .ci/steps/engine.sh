@@ -75,8 +75,8 @@ step_mutants() {
   }
 }
 
-# These tests also build the simulator with bugs.
-step_mutate() {
-  LOCKSTEP_LONG=1 go_test -count=1 -v -run 'Mutate|GitBisect' ./sim/cli
+# This test also builds the simulator with a bug.
+step_bisect() {
+  LOCKSTEP_LONG=1 go_test -count=1 -v -run GitBisect ./sim/cli
   all_reached
 }

@@ -12,7 +12,6 @@
 //	sim check HISTORY              check the recorded history of a run or of a live cluster
 //	sim shrink --seed N -o FILE    reduce a failing schedule to the smallest one that still fails
 //	sim mutants                    run planted bugs, and show which oracle finds each of them
-//	sim mutate                     change the source at random, and list what no oracle notices
 //	sim crashpoints                crash at every disk operation of short workloads
 //	sim list                       list scenarios, oracles, probes and reference workloads
 //	sim bench                      measure the cost of the reference workloads

@@ -1,11 +1,11 @@
 // Package cli is the command sim as a library. A program that calls Main with its own scenarios,
 // workload and state machine gets all commands of sim for them: run, explain, sweep, merge, report,
-// shrink, keep, verify, replay, check, mutants, mutate, crashpoints, list and bench.
+// shrink, keep, verify, replay, check, mutants, crashpoints, list and bench.
 //
 //	func main() { os.Exit(cli.Main(explore.Registry{Scenarios: mine, Options: options})) }
 //
 // The commands that work for any guest of the simulator are in internal/sim/tools/cli. This package adds those that only the
-// engine has: check, mutants, mutate, crashpoints and bench.
+// engine has: check, mutants, crashpoints and bench.
 //
 // An argument that ends in .yaml or .yml is a cluster file. The commands for any guest then build its programs, and run
 // them instead of the engine: see docs/simulate/cluster-file.md.
@@ -30,13 +30,12 @@
 //   - Results go to stdout, progress and errors to stderr; with --json stdout holds one JSON object
 //     and nothing else.
 //   - An output file that is given with an option is written completely or not at all. The
-//     exceptions are the CPU profile of `sim bench`, and the report of `sim mutate`, to which each
-//     result is appended immediately.
+//     exception is the CPU profile of `sim bench`.
 //
 // # Known gaps
 //
 // Every command ends a run in which nothing happens for some seconds of real time. The commands
-// sweep, crashpoints, shrink, mutants and mutate start worker processes, and also limit the time
+// sweep, crashpoints, shrink and mutants start worker processes, and also limit the time
 // and memory of these processes. The other commands have no such limits. For example, `sim run`
 // takes as much time and memory as the schedule needs.
 package cli

@@ -54,7 +54,7 @@ func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, o
 			Known: clusterfile.KnownFiles, Accepted: clusterfile.Accepted,
 		},
 		Commands: []*cobra.Command{
-			newCrashPoints(&r), newMutants(&r), newMutate(&r), core.ShowingWork(newCheck()), core.ShowingWork(newBench(&r)),
+			newCrashPoints(&r), newMutants(&r), core.ShowingWork(newCheck()), core.ShowingWork(newBench(&r)),
 		},
 	}
 	for _, ref := range explore.References() {

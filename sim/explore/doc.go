@@ -10,8 +10,6 @@
 //
 //   - What it offers of internal/sim/tools/explore: registry.go, sweep.go, types.go, functions.go.
 //   - Planted bugs: patch.go, mutant.go and hunt.go.
-//   - Random changes of the source: mutate_find.go (which changes), mutate_program.go (one program
-//     with all of them), mutate.go (the runs), mutate_file.go and mutate_page.go (their results).
 //   - Others: regression.go (a Go test for a schedule), bench.go.
 //
 // # Promises
@@ -24,8 +22,7 @@
 //     stands still for minutes, or if it exceeds Budget.Wall.
 //     In the first case its outcome has the stack.
 //   - A file that this package writes is complete or does not exist: it is written under a
-//     temporary name and renamed. Devices and pipes are written directly. The results file of a
-//     MutationHunt is an exception, because each result is appended to it.
+//     temporary name and renamed. Devices and pipes are written directly.
 //   - Shrink accepts a smaller schedule only if it has the same failure signature: the same oracle,
 //     the same message without numbers, and for a panic the same stack. The schedule that it returns gave the same hash in two
 //     processes. This result does not depend on the number of workers, unless the search reaches a

@@ -27,8 +27,7 @@ type Mutant struct {
 // run.
 const AnyOracle = "any"
 
-// ErrMutant means that a planted bug or a mutation does not exist, cannot be read or cannot be
-// built.
+// ErrMutant means that a planted bug does not exist, cannot be read or cannot be built.
 var ErrMutant = errors.New("planted bug")
 
 // LoadMutants reads the patches of a directory, sorted by file name.

@@ -127,8 +127,8 @@ var steps = []step{
 		code: []string{"*.go", "adapter/", "engine/", "proto/", "internal/embedded/", "internal/replicated/", "internal/stable/"},
 	},
 	{
-		name: "mutate",
-		own:  []string{"sim/*/mutate*.go", "sim/*/bisect*.go"},
+		name: "bisect",
+		own:  []string{"sim/*/bisect*.go"},
 	},
 	{
 		name: "arm64",

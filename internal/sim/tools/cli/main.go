@@ -160,7 +160,7 @@ var commandGroups = []struct {
 	{"Understand a failure:", []string{"explain", "shrink", "replay", "inspect", "check"}},
 	{"Keep it fixed:", []string{"keep", "verify", "known"}},
 	{"Read the reports of sweeps:", []string{"merge", "report"}},
-	{"Test the simulator itself:", []string{"mutants", "mutate", "bench"}},
+	{"Test the simulator itself:", []string{"mutants", "bench"}},
 }
 
 func groupCommands(root *cobra.Command) {
