@@ -45,7 +45,7 @@
 // # Limits
 //
 // Each node keeps the state in memory. A state that does not fit needs a state machine with files of its own,
-// and the API of package engine: see engine.StateMachine. Commands wait while their state is read or saved, so a
+// and the API of package engine: see package engine/machine. Commands wait while their state is read or saved, so a
 // large state should have the method Snapshot (see [State]). A command has at most 1 MiB, unless you change
 // Config.Tuning.MaxBatchBytes.
 //

@@ -128,7 +128,7 @@ func TestKafkaClientsShareTheMemoryOfOthers(t *testing.T) {
 	seeds, all := kafkaCluster(t, 1)
 	used := func() string {
 		_, body := get(t, "http://"+all[0].Admin+"/metrics")
-		return regexp.MustCompile(`lockstep_bound_used\{bound="RequestBytes",unit="bytes"\} (\S+)`).FindStringSubmatch(body)[1]
+		return regexp.MustCompile(`lockstep_bound_used_bytes\{bound="RequestBytes"\} (\S+)`).FindStringSubmatch(body)[1]
 	}
 	if before := used(); before != "0" {
 		t.Fatalf("%s bytes are in use", before)

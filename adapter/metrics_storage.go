@@ -20,9 +20,6 @@ type storageMetrics struct {
 	checkpoints                                 *prometheus.Desc
 	// boundUsed and boundLimit contain one metric for each unit in boundUnits.
 	boundUsed, boundLimit map[string]*prometheus.Desc
-
-	// anyUsed and anyLimit are deprecated, because they mix bounds with different units.
-	anyUsed, anyLimit *prometheus.Desc
 }
 
 // boundUnits are the possible units of an engine.Bound.
@@ -57,8 +54,6 @@ func (m *storageMetrics) describe(desc func(name, help string, labels ...string)
 		m.boundUsed[unit] = desc("bound_used_"+unit, "How much of a limit of the node is in use, in "+unit+"; see docs/reference/bounds.md.", "bound")
 		m.boundLimit[unit] = desc("bound_limit_"+unit, "The limit itself, in "+unit+"; see docs/reference/bounds.md.", "bound")
 	}
-	m.anyUsed = desc("bound_used", "Deprecated: use lockstep_bound_used_bytes and the metrics of the other units.", "bound", "unit")
-	m.anyLimit = desc("bound_limit", "Deprecated: use lockstep_bound_limit_bytes and the metrics of the other units.", "bound", "unit")
 	m.replaced = desc("replicas_replaced_total", "Replicas of this node that were replaced under a new id.")
 }
 
@@ -110,8 +105,6 @@ func (m *storageMetrics) collectBounds(out chan<- prometheus.Metric, all []engin
 	for _, b := range all {
 		gauge(out, m.boundUsed[b.Unit], float64(b.Used), b.Name)
 		gauge(out, m.boundLimit[b.Unit], float64(b.Limit), b.Name)
-		gauge(out, m.anyUsed, float64(b.Used), b.Name, b.Unit)
-		gauge(out, m.anyLimit, float64(b.Limit), b.Name, b.Unit)
 	}
 }
 

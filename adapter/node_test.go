@@ -218,12 +218,11 @@ func TestAdministration(t *testing.T) {
 		`lockstep_partition_high_watermark{partition="0",topic="demo"} 3`,
 		`lockstep_partition_leader{partition="0",topic="demo"} 1`, "go_goroutines",
 		`lockstep_checkpoint_seconds_bucket{le="+Inf"}`,
-		`lockstep_bound_limit{bound="LogTailsBytes",unit="bytes"} 2.68435456e+08`,
 		`lockstep_bound_limit_bytes{bound="LogTailsBytes"} 2.68435456e+08`, `lockstep_bound_used_files{bound="MaxOpenFiles"}`,
 		`lockstep_bound_limit_checkpoints{bound="CheckpointsAtOnce"} 4`, `lockstep_bound_limit_requests{bound="Ship.ServeQueue"} 64`,
 		`lockstep_bound_used_transfers{bound="Ship.RepairsAtOnce"} 0`,
-		`lockstep_bound_used{bound="Journal.WindowBytes",unit="bytes"}`,
-		`lockstep_bound_used{bound="AnswerBytes",unit="bytes"} 0`,
+		`lockstep_bound_used_bytes{bound="Journal.WindowBytes"}`,
+		`lockstep_bound_used_bytes{bound="AnswerBytes"} 0`,
 	} {
 		if !strings.Contains(body, want+"\n") && !strings.Contains(body, want+" ") {
 			t.Errorf("metrics (%d) lack %q", code, want)

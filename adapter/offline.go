@@ -70,5 +70,5 @@ func openDisk(loop *osenv.Loop, dir string) (*osenv.Disk, error) {
 // offline is the network of a node that is not running.
 type offline struct{}
 
-func (offline) Attach(env.Receiver)               {}
-func (offline) Send(env.NodeID, env.Lane, []byte) {}
+func (offline) Attach(env.Receiver)                  {}
+func (offline) Send(env.NodeID, env.Lane, ...[]byte) {}

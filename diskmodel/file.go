@@ -72,3 +72,9 @@ func (f *file) Close() {
 	}
 	f.closed = true
 }
+
+// Identity implements env.File. The model does not tell a file from its copy.
+func (f *file) Identity() uint64 { return 0 }
+
+// DropCache implements env.File. The model takes no advice.
+func (f *file) DropCache(int64) {}

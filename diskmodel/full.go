@@ -153,5 +153,5 @@ func (op *operation) refuseSpace() {
 	op.inject(env.ErrNoSpace)
 }
 
-// FreeBytes implements env.RoomReporter.
+// FreeBytes implements env.Disk.
 func (m *mount) FreeBytes() (free int64, known bool) { return m.disk.space(math.MaxInt64 / 2), true }

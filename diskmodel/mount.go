@@ -2,6 +2,7 @@ package diskmodel
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
@@ -56,7 +57,7 @@ func (m *mount) Remove(name string, done func(error)) {
 	m.ask(op)
 }
 
-// RemoveSlowly implements env.SlowRemover. The space is free at once, as on a nearly full disk, but the caller
+// RemoveSlowly implements env.Disk. The space is free at once, as on a nearly full disk, but the caller
 // learns it late.
 func (m *mount) RemoveSlowly(name string, done func(error)) {
 	d := m.disk
@@ -261,3 +262,9 @@ func (op *operation) mkdir() {
 		}
 	}
 }
+
+// MakeBuffer implements env.Disk. The model writes equally fast from all buffers.
+func (m *mount) MakeBuffer() []byte { return nil }
+
+// Stalled implements env.Disk. The model does not report its stalls.
+func (m *mount) Stalled() time.Duration { return 0 }

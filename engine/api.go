@@ -9,10 +9,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
-// StateMachine is the state that a raft group replicates: the log of a partition, or a state
-// machine that the user provides. Package machine says what its methods have to do.
-type StateMachine = machine.StateMachine
-
 // These are the special timestamps of a ListOffsetsRequest. Latest asks for the high watermark,
 // Earliest for the log start offset, and MaxTimestamp for the record with the largest timestamp.
 const (

@@ -106,12 +106,11 @@ func (m *managed) removeRenamed(t *env.Task, dirs []string) {
 	}
 	n := m.n
 	m.emptying = append(m.emptying, dirs...)
-	slowly := func(name string, done func(error)) { env.RemoveSlowly(n.env.Disk, name, done) }
 	t.Await(func(done func()) {
 		timer := n.env.Clock.AfterFunc(removalWait, done)
 		n.tasks.Go("remove files", func(t *env.Task) {
 			for _, dir := range dirs {
-				if err := removeAll(t, n.env.Disk, dir, slowly); err != nil {
+				if err := removeAll(t, n.env.Disk, dir, n.env.Disk.RemoveSlowly); err != nil {
 					n.fail(fmt.Errorf("engine: remove %s: %w", dir, err))
 					return
 				}

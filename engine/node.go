@@ -68,9 +68,7 @@ type Node struct {
 
 	checkpoints CheckpointStats
 	dropped     drops.Counts
-	stalls      env.StallReporter // nil if the disk is none
-	disk        *watchedDisk      // for the journal; all other parts use env.Disk
-	room        env.RoomReporter  // nil if the disk is none
+	disk        *watchedDisk // for the journal; all other parts use env.Disk
 
 	// The lists `replicated` and `unreplicated` have the partitions of this node, sorted by group.
 	// The map byGroup has only the replicated ones.
@@ -163,8 +161,6 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 		byName: map[topicPartition]*Partition{},
 	}
 	n.peers = newPeers(n)
-	n.stalls, _ = e.Disk.(env.StallReporter)
-	n.room, _ = e.Disk.(env.RoomReporter)
 	n.disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom, fail: n.fail}
 	n.env.Disk = insistingDisk{n.disk, n}
 	n.window.routes = map[uint64]*route{}

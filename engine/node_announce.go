@@ -65,7 +65,7 @@ func (n *Node) announce(to env.NodeID) {
 	if n.service.state != ServiceEnded {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}
-	note.DiskStalls = n.diskStall() >= diskStallsAfter
+	note.DiskStalls = n.env.Disk.Stalled() >= diskStallsAfter
 	note.Service = new(n.announcing.told)
 	if n.peers.ExpectsFrequent(to) {
 		note.Service.Flags |= announce.Frequent

@@ -9,7 +9,7 @@ import (
 
 // A node that was away cannot tell an old copy of another node's directory from the original. But a directory that was
 // copied file by file can tell that itself, because its files are not the ones that it has stored the identity of
-// (env.Identifier). The copy may be complete, as after a move to another disk. So its replicas only wait until so many
+// (File.Identity). The copy may be complete, as after a move to another disk. So its replicas only wait until so many
 // nodes have accepted the process that one of them has seen whatever a majority has done with the original. If a
 // majority works without this node, that takes one round trip.
 

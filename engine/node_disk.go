@@ -60,19 +60,6 @@ func (d *watchedDisk) syncFailed(err error) {
 	}
 }
 
-// RemoveSlowly implements env.SlowRemover.
-func (d *watchedDisk) RemoveSlowly(name string, done func(error)) {
-	env.RemoveSlowly(d.Disk, name, done)
-}
-
-// MakeBuffer implements env.BufferMaker.
-func (d *watchedDisk) MakeBuffer() []byte {
-	if m, ok := d.Disk.(env.BufferMaker); ok {
-		return m.MakeBuffer()
-	}
-	return nil
-}
-
 // watchedFile is a file of a watchedDisk.
 type watchedFile struct {
 	env.File
@@ -94,14 +81,4 @@ func (f *watchedFile) Sync(done func(error)) {
 
 func (f *watchedFile) Truncate(size int64, done func(error)) {
 	f.File.Truncate(size, f.disk.watch(done))
-}
-
-// Identity implements env.Identifier.
-func (f *watchedFile) Identity() uint64 { return env.IdentityOf(f.File) }
-
-// DropCache implements env.CacheDropper.
-func (f *watchedFile) DropCache(n int64) {
-	if d, ok := f.File.(env.CacheDropper); ok {
-		d.DropCache(n)
-	}
 }

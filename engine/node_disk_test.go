@@ -19,12 +19,8 @@ type observedDisk struct {
 func (d *observedDisk) Stalled() time.Duration { return d.h.stalled }
 
 func (d *observedDisk) FreeBytes() (int64, bool) {
-	free, known := d.Disk.(env.RoomReporter).FreeBytes()
+	free, known := d.Disk.FreeBytes()
 	return free, known && !d.h.roomUnknown
-}
-
-func (d *observedDisk) RemoveSlowly(name string, done func(error)) {
-	env.RemoveSlowly(d.Disk, name, done)
 }
 
 func (d *observedDisk) Open(name string, mode env.OpenMode, done func(env.File, error)) {

@@ -51,7 +51,7 @@ func (d insistingDisk) Remove(name string, done func(error)) {
 	d.insist(func(result func(error)) { d.watchedDisk.Remove(name, result) }, done)
 }
 
-// RemoveSlowly implements env.SlowRemover.
+// RemoveSlowly implements env.Disk.
 func (d insistingDisk) RemoveSlowly(name string, done func(error)) {
 	d.insist(func(result func(error)) { d.watchedDisk.RemoveSlowly(name, result) }, done)
 }

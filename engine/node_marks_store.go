@@ -32,7 +32,7 @@ import (
 //	bytes
 //	    4  CRC32 (IEEE) of the counter and of the rest of the trailer
 //	    4  length of the trailer
-//	       uvarint: the identity of the file (env.Identifier), or 0
+//	       uvarint: the identity of the file (env.File.Identity), or 0
 //	    1  1 if the directory is a copy that waits for other nodes (node_copied.go)
 //	       the clock (clocks.Steps.Save) and the hearsay (announce.AppendProgress), both with a uvarint length
 var markFiles = [2]string{"journal.peers-0", "journal.peers-1"}
@@ -83,7 +83,7 @@ func (n *Node) loadMarks(t *env.Task) {
 			continue
 		}
 		b, err := t.ReadFile(f)
-		identity := env.IdentityOf(f)
+		identity := f.Identity()
 		f.Close()
 		if err != nil {
 			continue
@@ -187,7 +187,7 @@ func (n *Node) writeMarks(t *env.Task) error {
 			return err
 		}
 		s.files[s.turn] = f
-		s.ids[s.turn] = env.IdentityOf(f)
+		s.ids[s.turn] = f.Identity()
 	}
 	s.counter++
 	stored := storedMarks{

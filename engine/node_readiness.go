@@ -69,21 +69,15 @@ func (n *Node) obstacle() string {
 // DiskObstacle returns a reason for Readiness if this node's disk hangs while that of another node works, and
 // otherwise "". If all disks hang, clients gain nothing from another node, and can still read what is in memory.
 func (n *Node) DiskObstacle() string {
-	if n.diskStall() < DiskHangsAfter || !slices.ContainsFunc(n.nodes(), n.otherDiskWorks) {
+	if n.env.Disk.Stalled() < DiskHangsAfter || !slices.ContainsFunc(n.nodes(), n.otherDiskWorks) {
 		return ""
 	}
 	return n.describeStall()
 }
 
 func (n *Node) describeStall() string {
-	return fmt.Sprintf("the disk hangs: it has completed nothing for %v; check the disk, and stop no other node", n.diskStall().Truncate(time.Second))
-}
-
-func (n *Node) diskStall() time.Duration {
-	if n.stalls == nil {
-		return 0
-	}
-	return n.stalls.Stalled()
+	return fmt.Sprintf("the disk hangs: it has completed nothing for %v; check the disk, and stop no other node",
+		n.env.Disk.Stalled().Truncate(time.Second))
 }
 
 // otherDiskWorks reports whether a node is another one that runs and announces no stall. Older versions never

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 
@@ -114,18 +113,7 @@ func (n *Node) sendFrames(to env.NodeID, lane env.Lane, messages []wire.Message)
 		if lane == env.Append {
 			n.peers.CountSent(to, size, n.env.Clock.Monotonic())
 		}
-		n.sendPieces(to, lane, wire.Pieces(&frame, &n.sums))
+		n.env.Network.Send(to, lane, wire.Pieces(&frame, &n.sums)...)
 		messages = messages[count:]
-	}
-}
-
-// sendPieces sends a frame that consists of pieces.
-func (n *Node) sendPieces(to env.NodeID, lane env.Lane, pieces [][]byte) {
-	if len(pieces) == 1 {
-		n.env.Network.Send(to, lane, pieces[0])
-	} else if network, ok := n.env.Network.(env.PieceSender); ok {
-		network.SendPieces(to, lane, pieces)
-	} else {
-		n.env.Network.Send(to, lane, bytes.Join(pieces, nil))
 	}
 }

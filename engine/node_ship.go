@@ -111,12 +111,6 @@ func (n *Node) Withdraw(ref ship.Ref) { n.ship.Withdraw(ref) }
 // shipping implements ship.Port for a node.
 type shipping struct{ n *Node }
 
-var (
-	_ ship.Port        = shipping{}
-	_ ship.Hearer      = shipping{}
-	_ env.RoomReporter = shipping{}
-)
-
 // Send implements ship.Port.
 func (s shipping) Send(to env.NodeID, m wire.Message) { s.n.Send(to, m) }
 
@@ -151,7 +145,7 @@ func (s shipping) Nodes(g env.GroupID) (nodes []env.NodeID) {
 	return nodes
 }
 
-// HeardSince implements ship.Hearer.
+// HeardSince implements ship.Port.
 func (s shipping) HeardSince(node env.NodeID, since time.Duration) bool {
 	return s.n.peers.WasHeard(node) && s.n.peers.HeardAt(node) > since
 }

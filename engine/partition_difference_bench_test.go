@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
@@ -49,7 +50,7 @@ func BenchmarkComparison(b *testing.B) {
 func producing(b *testing.B, compared bool, perSecond int) func() time.Duration {
 	w := newWorld(b, 3, func(c *engine.Config) {
 		settings := c.Log
-		c.NewMachine = func(s engine.MachineSpec) engine.StateMachine {
+		c.NewMachine = func(s engine.MachineSpec) machine.StateMachine {
 			log := wal.New(s.Env, s.Tasks, wal.Config{Dir: s.Dir, Genesis: settings}, s.Fail)
 			if compared {
 				return struct{ *wal.Log }{log} // the engine treats a bare log in other ways, too

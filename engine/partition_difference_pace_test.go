@@ -39,7 +39,7 @@ func TestTheStatesOfANodeShareTheTimeForDigests(t *testing.T) {
 	w, _ := topicT(t, false, func(c *engine.Config) {
 		partitions(c, states)
 		node := c.Node
-		c.NewMachine = func(s engine.MachineSpec) engine.StateMachine {
+		c.NewMachine = func(s engine.MachineSpec) machine.StateMachine {
 			count := new(int)
 			if node == 1 {
 				digests[s.Dir] = count

@@ -378,7 +378,7 @@ func TestAStateMachineMayGoOnWhileItsReplicasDiffer(t *testing.T) {
 	var digests [4]int
 	w, _ := topicT(t, false, func(c *engine.Config) {
 		node, settings := c.Node, c.Log
-		c.NewMachine = func(s engine.MachineSpec) engine.StateMachine {
+		c.NewMachine = func(s engine.MachineSpec) machine.StateMachine {
 			return goesOn{wal.New(s.Env, s.Tasks, wal.Config{Dir: s.Dir, Genesis: settings}, s.Fail), s.Env.Clock, &salts[node], &digests[node]}
 		}
 	})

@@ -27,21 +27,11 @@ const (
 	mostDoublings = 16
 )
 
-// FreeBytes implements env.RoomReporter.
-func (s shipping) FreeBytes() (int64, bool) { return s.n.freeBytes() }
-
-func (n *Node) freeBytes() (free int64, known bool) {
-	if n.room == nil {
-		return 0, false
-	}
-	return n.room.FreeBytes()
-}
-
 // declinesSnapshot reports whether the replica still waits for room.
 func (p *partition) declinesSnapshot() bool {
 	w := &p.staging.room
 	now := p.node.env.Clock.Monotonic()
-	free, known := p.node.freeBytes()
+	free, known := p.node.env.Disk.FreeBytes()
 	if now >= w.retryAt || (known && free >= w.neededBytes) {
 		w.freeBefore = free
 		return false
@@ -63,7 +53,7 @@ func (p *partition) transferEnded(began time.Duration, err error) {
 		// The longer the transfer has run in vain, the longer the pause. One that has failed at once has done no harm.
 		pause := min((now-began)<<min(w.filled, mostDoublings), longestRoomWait)
 		*w = roomWait{neededBytes: 1, retryAt: now + pause, declinedAt: now, filled: w.filled + 1, freeBefore: w.freeBefore}
-		switch free, known := p.node.freeBytes(); {
+		switch free, known := p.node.env.Disk.FreeBytes(); {
 		case known && free == 0:
 			w.filled = 0 // the free space will tell when there is room
 		case w.filled > 1: // this much has seemed enough before, so only clearly more ends the pause
@@ -84,6 +74,6 @@ func (p *partition) lacksBytes() int64 {
 	if w.filled > 0 {
 		return 1
 	}
-	free, _ := p.node.freeBytes()
+	free, _ := p.node.env.Disk.FreeBytes()
 	return max(w.neededBytes-free, 0)
 }

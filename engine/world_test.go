@@ -52,7 +52,7 @@ type host struct {
 	events  []env.Event
 
 	roomUnknown bool          // the disk does not tell its free space
-	stalled     time.Duration // what the disk reports as an env.StallReporter
+	stalled     time.Duration // what the disk returns from Stalled
 	mostOpen    int           // the largest number of files of groups that a process has had open at once
 
 	wallAhead time.Duration // how far the host's wall clock is ahead of the world's time
@@ -258,7 +258,8 @@ type network struct {
 	h *host
 }
 
-func (n network) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (n network) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	frame := env.Join(pieces)
 	if watch := n.h.w.watch; watch != nil {
 		watch(n.h.id, to, lane, frame)
 	}

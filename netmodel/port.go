@@ -51,7 +51,8 @@ func (p *port) Attach(r env.Receiver) {
 	}
 }
 
-func (p *port) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (p *port) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	frame := env.Join(pieces)
 	if p.dead {
 		return
 	}

@@ -58,7 +58,7 @@ func (d *direct) close() {
 	d.file, d.aligned = nil, nil
 }
 
-// MakeBuffer implements env.BufferMaker. It returns huge pages, each of which is contiguous in
+// MakeBuffer implements env.Disk. It returns huge pages, each of which is contiguous in
 // physical memory. Other memory is scattered over many pages, which are passed to the disk one
 // by one. On a virtual machine's disk, writing 64 KiB takes 85 µs from scattered memory and 35
 // µs from a huge page (BenchmarkBuffer).

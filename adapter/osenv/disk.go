@@ -62,10 +62,7 @@ type Disk struct {
 	finished []operation // completed operations whose callbacks have not been called
 }
 
-var (
-	_ env.Disk        = (*Disk)(nil)
-	_ env.BufferMaker = (*Disk)(nil)
-)
+var _ env.Disk = (*Disk)(nil)
 
 // OpenDisk locks and opens a data directory. If the directory does not exist, the error matches
 // env.ErrNotExist. If another process or another Disk has locked it, the error matches

@@ -63,7 +63,7 @@ func (f *File) Sync(done func(error)) {
 // keptBytes is the most that DropCache leaves in the cache.
 const keptBytes = 1 << 20
 
-// DropCache implements env.CacheDropper. It keeps the last bytes, because an append to a page that is not in the
+// DropCache implements env.File. It keeps the last bytes, because an append to a page that is not in the
 // cache has to read it first.
 func (f *File) DropCache(n int64) {
 	if n -= n % keptBytes; n > 0 {

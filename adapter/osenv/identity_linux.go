@@ -2,7 +2,7 @@ package osenv
 
 import "golang.org/x/sys/unix"
 
-// Identity implements env.Identifier. It includes the time of birth, because a copy may get the same inode.
+// Identity implements env.File. It includes the time of birth, because a copy may get the same inode.
 func (f *File) Identity() uint64 {
 	var s unix.Statx_t
 	if unix.Statx(int(f.os.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME|unix.STATX_INO, &s) != nil {

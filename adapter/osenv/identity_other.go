@@ -2,5 +2,5 @@
 
 package osenv
 
-// Identity implements env.Identifier.
+// Identity implements env.File.
 func (f *File) Identity() uint64 { return f.inode.number }

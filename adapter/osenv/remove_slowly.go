@@ -5,8 +5,6 @@ import (
 	"os"
 	"path"
 	"sync"
-
-	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // Removing a segment frees all its blocks at once. On a file system that discards free blocks, that keeps the device
@@ -22,9 +20,7 @@ const (
 	ampleBytes = 4 << 30
 )
 
-var _ env.SlowRemover = (*Disk)(nil)
-
-// RemoveSlowly implements env.SlowRemover.
+// RemoveSlowly implements env.Disk.
 func (d *Disk) RemoveSlowly(name string, done func(error)) {
 	paced := false
 	act := func() error {

@@ -4,8 +4,6 @@ import (
 	"math"
 	"sync"
 	"time"
-
-	"github.com/lockstep-log/lockstep/engine/env"
 )
 
 // depth is how far a system call has to go towards the device. Caches go on serving shallow calls while the device
@@ -66,9 +64,7 @@ func (p *progress) during(d depth, call func() error) error {
 	return call()
 }
 
-var _ env.StallReporter = (*Disk)(nil)
-
-// Stalled implements env.StallReporter. Waiting for space or descriptors is no stall (see Shortage). It may be
+// Stalled implements env.Disk. Waiting for space or descriptors is no stall (see Shortage). It may be
 // called from any goroutine.
 func (d *Disk) Stalled() (longest time.Duration) {
 	p := &d.progress
@@ -94,7 +90,7 @@ func (d *Disk) Room() (free, size uint64, ok bool) {
 	return free, size, ok
 }
 
-// FreeBytes implements env.RoomReporter. It returns what the last call of Room has found.
+// FreeBytes implements env.Disk. It returns what the last call of Room has found.
 func (d *Disk) FreeBytes() (free int64, known bool) {
 	if last := d.free.Load(); last != nil {
 		return *last, true

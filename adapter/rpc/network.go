@@ -134,12 +134,11 @@ func (n *Network) Attach(r env.Receiver) {
 }
 
 // Send implements env.Network.
-func (n *Network) Send(to env.NodeID, lane env.Lane, frame []byte) {
-	n.send(to, lane, outgoing{first: frame, size: len(frame)})
-}
-
-// SendPieces implements env.PieceSender.
-func (n *Network) SendPieces(to env.NodeID, lane env.Lane, pieces [][]byte) {
+func (n *Network) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	if len(pieces) == 1 {
+		n.send(to, lane, outgoing{first: pieces[0], size: len(pieces[0])})
+		return
+	}
 	n.send(to, lane, outgoing{rest: pieces, size: int(frameBytes(pieces))})
 }
 

@@ -69,8 +69,3 @@ func (i Identity) CheckServer() error {
 	}
 	return nil
 }
-
-// IsServer is the former name of CheckServer.
-//
-// Deprecated: use CheckServer.
-func (i Identity) IsServer() error { return i.CheckServer() }

@@ -48,31 +48,21 @@ type Disk interface {
 	// dir.
 	List(dir string, done func([]string, error))
 	SyncDir(dir string, done func(error))
-}
-
-// SlowRemover is a Disk that can free the space of a file slowly, so that other operations are not delayed.
-type SlowRemover interface {
-	// RemoveSlowly is Remove for a caller who is in no hurry. The name goes in the same order as with Remove. But
-	// done is called only when the space is free, and may come after the callbacks of later operations. A nearly
-	// full disk does not delay it. After a power loss, the name is gone or has the whole file.
+	// RemoveSlowly is Remove for a caller who is in no hurry, so that the disk need not delay other operations. The
+	// name goes in the same order as with Remove. But done is called only when the space is free, and may come after
+	// the callbacks of later operations. A nearly full disk does not delay it. After a power loss, the name is gone or
+	// has the whole file.
 	RemoveSlowly(name string, done func(error))
-}
 
-// RemoveSlowly calls SlowRemover.RemoveSlowly if the disk has this method, and Disk.Remove otherwise.
-func RemoveSlowly(d Disk, name string, done func(error)) {
-	if slow, ok := d.(SlowRemover); ok {
-		slow.RemoveSlowly(name, done)
-		return
-	}
-	d.Remove(name, done)
-}
-
-// BufferMaker is implemented by disks that can allocate buffers for their callers. Such a disk
-// writes whole sectors faster from its own buffers.
-type BufferMaker interface {
-	// MakeBuffer returns an empty buffer with a capacity of a few MiB, or nil if no buffer is
-	// available. The caller keeps the buffer and need not return it.
+	// MakeBuffer returns an empty buffer with a capacity of a few MiB, from which the disk writes whole sectors faster,
+	// or nil if it has none. The caller keeps the buffer and need not return it.
 	MakeBuffer() []byte
+	// Stalled returns for how long operations have been pending while none has completed, or 0 if that is not known. It
+	// does not wait for the disk.
+	Stalled() time.Duration
+	// FreeBytes returns by how much files can still grow, and whether that is known. It does not wait for the disk, so
+	// the figure may be a moment old.
+	FreeBytes() (free int64, known bool)
 }
 
 // File is an open file. Operations on one file are carried out and completed in the order in
@@ -110,40 +100,11 @@ type File interface {
 	// Close releases the file after all earlier operations have completed. It does not sync. Later
 	// operations fail with ErrClosed.
 	Close()
-}
 
-// StallReporter is a Disk that knows whether its operations advance.
-type StallReporter interface {
-	// Stalled returns for how long operations have been pending while none has completed. It does not wait for
-	// the disk.
-	Stalled() time.Duration
-}
-
-// RoomReporter is a Disk that knows its free space.
-type RoomReporter interface {
-	// FreeBytes returns by how much files can still grow, and whether that is known. It does not wait for the disk, so the
-	// figure may be a moment old.
-	FreeBytes() (free int64, known bool)
-}
-
-// Identifier is a File that can tell itself from a copy.
-type Identifier interface {
 	// Identity returns a number that stays the same as long as the file exists, and that a copy of the file does not
 	// get, unless the whole file system is copied. It returns 0 if there is no such number.
 	Identity() uint64
-}
-
-// IdentityOf returns the identity of a file, or 0 if it is no Identifier.
-func IdentityOf(f File) uint64 {
-	if i, ok := f.(Identifier); ok {
-		return i.Identity()
-	}
-	return 0
-}
-
-// CacheDropper is a File that takes advice about the operating system's cache.
-type CacheDropper interface {
-	// DropCache says that the first n bytes, which are durable, will probably not be read soon. It changes the
+	// DropCache advises that the first n bytes, which are durable, will probably not be read soon. It changes the
 	// result of no operation.
 	DropCache(n int64)
 }

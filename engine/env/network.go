@@ -1,5 +1,7 @@
 package env
 
+import "bytes"
+
 // Lane is one of several queues to the same peer. They are separate, so that bulk data never delays
 // a vote.
 type Lane uint8
@@ -36,18 +38,19 @@ type Network interface {
 	// peer is told that this node is up.
 	Attach(r Receiver)
 
-	// Send queues a frame and returns at once. The frame must never change afterwards, because the
-	// network may keep it and may pass the same bytes to several receivers. A frame may have from 0
-	// bytes to 8 MiB. It is dropped without any report if the peer is unknown or is the node
-	// itself, or if the lane's queue has no room. Send may be called inside a callback.
-	Send(to NodeID, lane Lane, frame []byte)
+	// Send queues the frame that consists of the pieces, and returns at once. Neither they nor their list may change
+	// afterwards, because the network may keep them and may pass the same bytes to several receivers. A frame may have
+	// from 0 bytes to 8 MiB. It is dropped without any report if the peer is unknown or is the node itself, or if the
+	// lane's queue has no room. Send may be called inside a callback.
+	Send(to NodeID, lane Lane, pieces ...[]byte)
 }
 
-// PieceSender is a Network that can send a frame without copying its pieces together first.
-type PieceSender interface {
-	// SendPieces is like Network.Send for the frame that consists of the pieces. Neither they nor their list may
-	// change afterwards.
-	SendPieces(to NodeID, lane Lane, pieces [][]byte)
+// Join returns the frame that consists of the pieces. It does not copy a single piece.
+func Join(pieces [][]byte) []byte {
+	if len(pieces) == 1 {
+		return pieces[0]
+	}
+	return bytes.Join(pieces, nil)
 }
 
 // Receiver has the callbacks of the network. They run on the event loop, one at a time, and never

@@ -15,11 +15,3 @@ const (
 	// operation fails with ErrNoSpace, because only the engine can make room.
 	ShortOfRoom
 )
-
-// Waits reports whether a disk may repeat an operation that has failed because of the shortage. `grows` says that
-// the operation creates a file or a directory, or makes a file longer.
-//
-// Deprecated: Any operation may need room, so a disk should repeat one only after ShortOfMeans.
-func (s Shortage) Waits(grows bool) bool {
-	return s == ShortOfMeans || s == ShortOfRoom && !grows
-}

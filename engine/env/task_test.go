@@ -366,3 +366,11 @@ func TestStopDoesNotPassALockOn(t *testing.T) {
 		t.Errorf("%d tasks held the lock, %d are left", entered, tasks.Live())
 	}
 }
+
+func (m *memory) RemoveSlowly(name string, done func(error)) { m.Remove(name, done) }
+func (m *memory) MakeBuffer() []byte                         { return nil }
+func (m *memory) Stalled() time.Duration                     { return 0 }
+func (m *memory) FreeBytes() (int64, bool)                   { return 0, false }
+
+func (m *memory) Identity() uint64 { return 0 }
+func (m *memory) DropCache(int64)  {}

@@ -149,31 +149,3 @@ func (j *Journal) Headroom(most int64) int64 {
 	}
 	return max(parts, 0)
 }
-
-// Full reports whether Room is used up.
-//
-// Deprecated: ask Admit.
-func (j *Journal) Full() bool { return j.Room() <= 0 }
-
-// Overdrawn reports whether small appends have used up the first of the two files that are reserved for them.
-//
-// Deprecated: ask Admit with ProposedRecords.
-func (j *Journal) Overdrawn() bool { return j.Room() <= -j.fileEntryBytes() }
-
-// Squeezes reports whether a follower accepts so many bytes of records while the disk is full.
-//
-// Deprecated: ask Admit with ProposedRecords.
-func (j *Journal) Squeezes(bytes int64) bool { return bytes <= j.room(Neighbours{}).squeeze }
-
-// Takes reports whether the journal's limit leaves room for entries of this length, whether or not the disk is full. If
-// not, it calls ReleaseSurplus.
-//
-// Deprecated: ask Admit with NewRecords, and call ReleaseSurplus regularly.
-func (j *Journal) Takes(bytes int64) bool {
-	if j.measure(); !j.writer.waits && max(bytes, 1) <= j.Room() {
-		return true
-	}
-	j.awaitRoom(bytes)
-	j.ReleaseSurplus()
-	return false
-}

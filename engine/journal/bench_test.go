@@ -327,3 +327,11 @@ func (silent) Helper()                      {}
 func (silent) Error(args ...any)            { panic(fmt.Sprint(args...)) }
 func (silent) Errorf(f string, args ...any) { panic(fmt.Sprintf(f, args...)) }
 func (silent) Fatalf(f string, args ...any) { panic(fmt.Sprintf(f, args...)) }
+
+func (d *instantDisk) RemoveSlowly(name string, done func(error)) { d.Remove(name, done) }
+func (d *instantDisk) MakeBuffer() []byte                         { return nil }
+func (d *instantDisk) Stalled() time.Duration                     { return 0 }
+func (d *instantDisk) FreeBytes() (int64, bool)                   { return 0, false }
+
+func (f *instantFile) Identity() uint64 { return 0 }
+func (f *instantFile) DropCache(int64)  {}

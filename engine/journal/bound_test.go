@@ -28,7 +28,7 @@ func TestTakesCountsQueuedEntries(t *testing.T) {
 		n := newNode(t, 1, tightConfig(), 2)
 		n.open()
 		taken, i := 0, uint64(0)
-		for n.j.Takes(int64(bytes)) {
+		for n.takes(int64(bytes)) {
 			i++
 			n.j.Append(1, journal.HardState{Term: 1}, span(i, i, 1, strings.Repeat("w", bytes)), nil)
 			taken += bytes + 72 // the header of the record has 72 bytes
@@ -56,11 +56,11 @@ func TestTakesCountsExpectedEntries(t *testing.T) {
 	n := newNode(t, 1, tightConfig(), 2)
 	n.open()
 	room := n.j.Room()
-	if n.j.Expect(room); n.j.Room() != 0 || !n.j.Full() || n.j.Takes(1) {
-		t.Errorf("room %d, full: %v", n.j.Room(), n.j.Full())
+	if n.j.Expect(room); n.j.Room() != 0 || !n.full() || n.takes(1) {
+		t.Errorf("room %d, full: %v", n.j.Room(), n.full())
 	}
-	if n.j.Expect(-room); n.j.Room() != room || n.j.Full() || !n.j.Takes(1) {
-		t.Errorf("room %d of %d, full: %v", n.j.Room(), room, n.j.Full())
+	if n.j.Expect(-room); n.j.Room() != room || n.full() || !n.takes(1) {
+		t.Errorf("room %d of %d, full: %v", n.j.Room(), room, n.full())
 	}
 }
 
@@ -70,13 +70,13 @@ func TestTakesCountsExpectedEntries(t *testing.T) {
 func TestRestartEndsFull(t *testing.T) {
 	n := newNode(t, 1, tightConfig(), 2)
 	n.open()
-	for i := uint64(1); !n.j.Full(); i++ {
+	for i := uint64(1); !n.full(); i++ {
 		n.put(1, journal.HardState{Term: 1}, span(i, i, 1, strings.Repeat("w", large)))
 	}
 	done := false
 	n.j.Restart(1, journal.HardState{Term: 1, Commit: 500}, 1, 500, 1, func() { done = true })
 	n.run(func() bool { return done })
-	if n.j.Full() {
+	if n.full() {
 		t.Errorf("still full, with room for %d bytes", n.j.Room())
 	}
 }
@@ -104,14 +104,14 @@ func TestLaggardsMakeRoomForARefusedAppend(t *testing.T) {
 		t.Errorf("Laggards before an append was refused: %v", got)
 	}
 	want := n.j.Room() + 1
-	if n.j.Full() || n.j.Stats().Full || n.j.Takes(want) {
-		t.Fatalf("full: %v", n.j.Full())
+	if n.full() || n.j.Stats().Full || n.takes(want) {
+		t.Fatalf("full: %v", n.full())
 	}
 	if got := n.j.Laggards(8); !slices.Equal(got, []env.GroupID{1}) || !n.j.Stats().Full {
 		t.Errorf("Laggards returns %v, full: %v", got, n.j.Stats().Full)
 	}
 	n.j.Checkpointed(1, 1, i, 1)
-	if got := n.j.Laggards(8); got != nil || !n.j.Takes(want) || n.j.Stats().Full {
+	if got := n.j.Laggards(8); got != nil || !n.takes(want) || n.j.Stats().Full {
 		t.Errorf("Laggards after a checkpoint returns %v, room for %d bytes", got, n.j.Room())
 	}
 }
@@ -124,7 +124,7 @@ func TestTakesKnowsOfCheckpoints(t *testing.T) {
 	i := n.fillFiles(3)
 	want := n.j.Room() + 1
 	n.j.Checkpointed(1, 1, i, 1)
-	if !n.j.Takes(want) {
+	if !n.takes(want) {
 		t.Errorf("%d bytes are refused, and there is room for %d", want, n.j.Room())
 	}
 }
@@ -156,4 +156,16 @@ func TestPendingBytes(t *testing.T) {
 	if cfg.PendingBytes = -1; cfg.Validate() == nil {
 		t.Error("a negative PendingBytes is valid")
 	}
+}
+
+// full reports whether the journal's room is used up.
+func (n *node) full() bool { return n.j.Room() <= 0 }
+
+// takes reports whether the journal admits new records of this length. If not, it releases files, as a node does.
+func (n *node) takes(bytes int64) bool {
+	if n.j.Admit(journal.NewRecords, bytes, journal.Neighbours{}) == journal.Admitted {
+		return true
+	}
+	n.j.ReleaseSurplus()
+	return false
 }

@@ -62,7 +62,7 @@ func (n *node) work(rng *rand.Rand, g env.GroupID, done func()) {
 	term := n.j.Group(g).HardState.Term + 1
 	switch rng.IntN(10) {
 	case 0:
-		n.j.Takes(1 << 20)
+		n.takes(1 << 20)
 	case 1:
 		if rng.IntN(6) == 0 {
 			n.j.Fence(g, errors.New("fenced by the test"))

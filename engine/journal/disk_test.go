@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -370,3 +371,11 @@ func (f *inode) rot(off int64) {
 	f.durable[off] ^= 0x40
 	f.cache[off] ^= 0x40
 }
+
+func (d *disk) RemoveSlowly(name string, done func(error)) { d.Remove(name, done) }
+func (d *disk) MakeBuffer() []byte                         { return nil }
+func (d *disk) Stalled() time.Duration                     { return 0 }
+func (d *disk) FreeBytes() (int64, bool)                   { return 0, false }
+
+func (f *handle) Identity() uint64 { return 0 }
+func (f *handle) DropCache(int64)  {}

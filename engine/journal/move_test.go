@@ -15,10 +15,10 @@ import (
 // early and returns true.
 func (n *node) appendAndCheckpoint(i *uint64, entries int) bool {
 	for range entries {
-		if !n.j.Takes(large) {
+		if !n.takes(large) {
 			// The call of Takes may have begun a new file. That can make room.
 			n.settle()
-			if !n.j.Takes(large) {
+			if !n.takes(large) {
 				return false
 			}
 		}
@@ -210,7 +210,7 @@ func TestRefusedAppendsBeginNoUselessFile(t *testing.T) {
 		for i := uint64(1); i <= 60; i++ {
 			done := false
 			n.j.Append(2, journal.HardState{Term: 1}, span(i, i, 1, "small"), func() { done = true })
-			n.run(func() bool { n.j.Takes(1 << 30); return done || n.j.Stats().Rolls > 100 })
+			n.run(func() bool { n.takes(1 << 30); return done || n.j.Stats().Rolls > 100 })
 		}
 		if s := n.j.Stats(); s.Files > 4 {
 			t.Errorf("%d entries not applied: %d files after %d rolls, for 60 small entries", entries, s.Files, s.Rolls)
@@ -251,7 +251,7 @@ func TestARefusalMovesEntriesUnlessTheirFileAwaitsACheckpoint(t *testing.T) {
 		n.settle()
 		n.j.Laggards(1)
 		rolls := n.j.Stats().Rolls
-		n.j.Takes(1 << 40)
+		n.takes(1 << 40)
 		n.settle()
 		if moved := n.j.Stats().Rolls > rolls; moved != test.moves {
 			t.Errorf("%s: a file was begun: %t", name, moved)
@@ -269,7 +269,7 @@ func TestBatchIsCutToFitAfterMovedEntries(t *testing.T) {
 	n.open()
 	waiting, long := span(1, 5, 1, strings.Repeat("w", large)), span(1, 7, 1, strings.Repeat("x", large))
 	n.put(1, journal.HardState{Term: 1}, waiting)
-	n.j.Takes(1 << 30) // after a refusal, entries that are not applied move into each new file
+	n.takes(1 << 30) // after a refusal, entries that are not applied move into each new file
 	done := false
 	n.j.Append(2, journal.HardState{Term: 1}, long, func() { done = true })
 	n.run(func() bool { return done || n.j.Stats().Rolls > 10 })

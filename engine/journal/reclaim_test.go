@@ -41,8 +41,8 @@ func TestFollowersKeepNoMoreThanRetainBytes(t *testing.T) {
 	if first == 1 || first > 180 {
 		t.Errorf("first entry %d of 200", first)
 	}
-	if f, _ := n.j.View(2).FirstIndex(); f != 2 || n.j.Full() {
-		t.Errorf("group 2 begins at %d, full: %v", f, n.j.Full())
+	if f, _ := n.j.View(2).FirstIndex(); f != 2 || n.full() {
+		t.Errorf("group 2 begins at %d, full: %v", f, n.full())
 	}
 	n.powerLoss(loseAll)
 	n.open()
@@ -61,7 +61,7 @@ func TestBlockingNamesGroupsOfAFullJournal(t *testing.T) {
 	n.idle(2)
 	n.put(3, journal.HardState{Term: 1}, span(1, 1, 1, "not applied, and not few"))
 	i := uint64(0)
-	for !n.j.Full() {
+	for !n.full() {
 		i++
 		n.busy(i)
 		n.settle()
@@ -79,12 +79,12 @@ func TestBlockingNamesGroupsOfAFullJournal(t *testing.T) {
 	}
 	n.j.Checkpointed(2, 1, 1, 1)
 	n.settle()
-	if n.j.Full() {
+	if n.full() {
 		t.Error("still full: the entries that group 3 cannot apply were not moved")
 	}
 	n.j.View(3).SetApplied(1)
 	n.j.Checkpointed(3, 1, 1, 1)
-	if n.j.Full() || n.j.Blocking() != nil {
+	if n.full() || n.j.Blocking() != nil {
 		t.Errorf("still full; blocking: %+v", n.j.Blocking())
 	}
 	n.busy(i + 1)

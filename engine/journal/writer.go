@@ -225,8 +225,9 @@ func (j *Journal) capacity() int64 {
 func (j *Journal) begin(kind batchKind, p plan) {
 	f := j.current()
 	j.writer.inFlight = batchInFlight{records: j.writer.inFlight.records[:0], done: j.writer.inFlight.done[:0], seal: kind == batchSeal}
-	if m, ok := j.env.Disk.(env.BufferMaker); ok && !j.writer.bufferMade {
-		j.writer.bufferMade, j.writer.batch.fast = true, m.MakeBuffer()
+	if !j.writer.bufferMade {
+		j.writer.bufferMade = true
+		j.writer.batch.fast = j.env.Disk.MakeBuffer()
 	}
 	j.writer.batch.begin(j.headerAt(kind, f, j.writer.offset), p.records, p.body)
 	j.putDeferred()

@@ -120,6 +120,8 @@ type failingNode struct {
 	code engine.Code
 }
 
+func (failingNode) FullDisks() string { return "" }
+
 func (n failingNode) Produce(_ engine.ProduceRequest, done func(engine.ProduceResponse)) {
 	done(engine.ProduceResponse{Err: n.code})
 }

@@ -104,10 +104,7 @@ func (c *unhelpedClient) closes(age, now time.Duration) bool {
 func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
 
 // leadsNothing reports whether no client needs its connection to this node for a partition.
-func (s *Server) leadsNothing() bool {
-	node, counts := s.Guide.(interface{ Leading() int })
-	return counts && node.Leading() == 0
-}
+func (s *Server) leadsNothing() bool { return s.Guide != nil && s.Guide.Leading() == 0 }
 
 // sendsAway reports whether the connection has to be closed instead of sending a response. `failed` says that the
 // response has a passing failure.

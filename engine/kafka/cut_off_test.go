@@ -129,6 +129,7 @@ type deafNode struct {
 }
 
 func (*deafNode) CutOff() bool                                          { return false }
+func (*deafNode) Leading() int                                          { return 1 }
 func (*deafNode) Hears(node env.NodeID) bool                            { return node == 2 }
 func (*deafNode) LeaderForClients(p *engine.PartitionStatus) env.NodeID { return p.Leader }
 func (*deafNode) Cluster() *metadata.State                              { return nil }

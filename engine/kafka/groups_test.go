@@ -34,3 +34,5 @@ func TestTheClientAndTheLogLearnWhyThereIsNoCoordinator(t *testing.T) {
 		t.Errorf("error %d with the text %q, and %+v in the log", out.ErrorCode, *out.ErrorMessage, logged)
 	}
 }
+
+func (uncoordinatedNode) FullDisks() string { return "" }

@@ -6,11 +6,11 @@ import (
 )
 
 // Guide is what a server needs of a node to lead clients through a failover; *engine.Node implements it.
-// If it also has the method Leading of engine.Node, a node that leads nothing sends its clients away sooner. With
-// the methods Hears and MayMissReport, it also sends away clients that reject the last leader that the node has
-// heard of.
 type Guide interface {
 	CutOff() bool
+	Leading() int
+	Hears(node env.NodeID) bool
+	MayMissReport(p *engine.PartitionStatus) bool
 	LeaderForClients(p *engine.PartitionStatus) env.NodeID
 	AwaitElections(partitions []engine.PartitionStatus, done func()) (waits bool)
 	AwaitLeader(topic string, number int32, done func(leader env.NodeID, epoch int32))
@@ -25,16 +25,12 @@ func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
 
 // isUnheard reports whether this node does not hear a leader, and so may have missed the end of its leadership.
 func (s *Server) isUnheard(leader env.NodeID) bool {
-	node, knows := s.Guide.(interface{ Hears(env.NodeID) bool })
-	return knows && !node.Hears(leader)
+	return s.Guide != nil && !s.Guide.Hears(leader)
 }
 
 // mayMissReport reports whether a partition may have a newer leader than this node can know of.
 func (s *Server) mayMissReport(p *engine.PartitionStatus) bool {
-	node, knows := s.Guide.(interface {
-		MayMissReport(*engine.PartitionStatus) bool
-	})
-	return knows && node.MayMissReport(p)
+	return s.Guide != nil && s.Guide.MayMissReport(p)
 }
 
 // askMetadata is Node.AskMetadata, but also waits for elections that have just begun.

@@ -110,3 +110,5 @@ func TestTheCodeSaysWhetherRecordsMayBeWritten(t *testing.T) {
 		}
 	}
 }
+
+func (produceNode) FullDisks() string { return "" }

@@ -33,6 +33,7 @@ type Node interface {
 	Coordinators() []*groups.Coordinator
 	GroupBarrier(group string, timeout time.Duration, done func(groups.Code))
 	ClientAddress(node env.NodeID) string // host:port for Kafka clients, empty if it is not known
+	FullDisks() string                    // a message that names the nodes with full disks, empty if there are none
 }
 
 // Server answers requests. All methods must be called on the node's event loop.

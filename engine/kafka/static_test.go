@@ -57,3 +57,5 @@ func TestAStaticClusterHasNoGroups(t *testing.T) {
 		t.Errorf("error %d, %v", a.ErrorCode, a.ErrorMessage)
 	}
 }
+
+func (groupless) FullDisks() string { return "" }

@@ -1,6 +1,5 @@
 // Package machine is the interface between the engine and a replicated state machine, whose copies
 // the engine keeps equal. The first implementation is the log of a partition (package wal).
-// engine.StateMachine is the same interface under its public name.
 //
 // # Promises of the engine
 //

@@ -21,8 +21,3 @@ var (
 	ErrTimestamp     = errors.New("timestamps are out of range")
 	ErrLogAppendTime = errors.New("a client claims log-append time")
 )
-
-// ErrCompressed was the error of Records for compressed batches.
-//
-// Deprecated: Records decompresses them.
-var ErrCompressed = errors.New("records are compressed")

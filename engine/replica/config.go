@@ -43,13 +43,6 @@ var (
 	ErrStorage = errors.New("replica: the disk is full")
 )
 
-// ErrRepairable was meant for damaged files that can be fetched from another replica. No error matches
-// it.
-//
-// Deprecated: if files of a log are damaged, Replica.Recover returns an error that wraps a
-// *wal.DamageError.
-var ErrRepairable = errors.New("replica: damaged files must be fetched from another replica")
-
 // Host is the part of the node that its replicas use.
 type Host interface {
 	// Send queues a message, which is sent at the end of the turn of the event loop.

@@ -179,28 +179,18 @@ type State uint8
 
 // The states of a replica.
 const (
-	Serving State = iota
-	// Repairing was meant for a replica that waits for files from another one.
-	//
-	// Deprecated: Replica.State never returns it. Node.Metadata reports engine.StateRepairing.
-	Repairing
-	// Adopting was meant for a replica that gets a new id.
-	//
-	// Deprecated: Replica.State never returns it. Node.Metadata reports engine.StateAsking and then
-	// engine.StateAdopting.
-	Adopting
-	Installing // stages or installs a snapshot
-	Leaving    // removed, but votes until the group no longer needs it
-	Fenced     // out of service for good; sends nothing
+	Serving    State = iota
+	Installing       // stages or installs a snapshot
+	Leaving          // removed, but votes until the group no longer needs it
+	Fenced           // out of service for good; sends nothing
 )
 
 // String returns the name of the state.
 func (s State) String() string {
-	return [...]string{"serving", "repairing", "adopting", "installing", "leaving", "fenced", "", ""}[s&7]
+	return [...]string{"serving", "installing", "leaving", "fenced"}[s&3]
 }
 
-// State returns what the replica is doing. It never returns Repairing or Adopting, because a
-// Replica does not know of these states. Package engine keeps track of them in its type partition.
+// State returns what the replica is doing.
 func (r *Replica) State() State {
 	switch {
 	case r.life.fenced != nil:

@@ -54,7 +54,7 @@
 //	damaged    the same as after gone
 //	no answer  requests the piece again and doubles the timeout, up to 8*ChunkTimeout. After two
 //	           timeouts in a row it requests the piece from the next node, and after one if the
-//	           source has sent nothing at all while another has (Hearer). It still accepts late answers.
+//	           source has sent nothing at all while another has (HeardSince). It still accepts late answers.
 //	           A hurried snapshot begins with a quarter of the timeout once a node has lacked the file.
 //
 // If a piece is still missing after three later requests were answered, it is requested again at

@@ -57,8 +57,8 @@ func (d *download) switchTo(to int) {
 // leaveIfSilent switches to the next node that is up, if the source has sent nothing at all since it was asked. The
 // group may need this transfer for its quorum, and the second timeout would be twice as long as the first.
 func (d *download) leaveIfSilent(source env.NodeID, asked time.Duration) {
-	port, ok := d.s.port.(Hearer)
-	if !ok || d.err != nil || d.sources[d.current] != source || port.HeardSince(source, asked) {
+	port := d.s.port
+	if d.err != nil || d.sources[d.current] != source || port.HeardSince(source, asked) {
 		return
 	}
 	for next := d.current + 1; next < d.current+len(d.sources); next++ {

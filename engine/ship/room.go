@@ -7,7 +7,7 @@ import (
 )
 
 // A snapshot that cannot fit would fill the disk, be removed, and begin again. So a transfer first compares what it has to
-// fetch with the free space, if the Port is an env.RoomReporter.
+// fetch with the free space.
 
 // RoomError means that a snapshot was not fetched, because it does not fit on the disk. It matches env.ErrNoSpace.
 type RoomError struct {
@@ -28,11 +28,6 @@ func (e *RoomError) Unwrap() error { return env.ErrNoSpace }
 // hasRoom returns a *RoomError if the disk lacks the room for the rest of the snapshot and of the others that are being fetched.
 // A snapshot that commits wait for does not leave room for the others.
 func (x *transfer) hasRoom(t *env.Task) error {
-	port, ok := x.s.port.(env.RoomReporter)
-	if !ok {
-		x.admitted = true
-		return nil
-	}
 	needed := x.total - x.had
 	needed += needed / 64 // for indexes, and for the blocks that files use only in part
 	alone := needed
@@ -41,7 +36,7 @@ func (x *transfer) hasRoom(t *env.Task) error {
 			needed += max(o.total-o.had-o.bytes, 0)
 		}
 	}
-	free, known := port.FreeBytes()
+	free, known := x.s.env.Disk.FreeBytes()
 	if known && free < needed {
 		if free += x.stagedBytes(t); free < needed {
 			return &RoomError{NeededBytes: needed, FreeBytes: free, fitsAlone: alone <= free}

@@ -27,12 +27,8 @@ type Port interface {
 	// Suspect is called when another node reports that this node's copy of a file is damaged.
 	// The file should be scrubbed next. The report may be wrong, and may be repeated often.
 	Suspect(g env.GroupID, file string)
-}
-
-// Hearer is a Port that knows when other nodes last sent anything. With it, a transfer leaves a dead source after one
-// timeout instead of two.
-type Hearer interface {
-	// HeardSince reports whether any message of the node has arrived after this time of the monotonic clock.
+	// HeardSince reports whether any message of the node has arrived after this time of the monotonic clock. With that,
+	// a transfer leaves a dead source after one timeout instead of two.
 	HeardSince(node env.NodeID, since time.Duration) bool
 }
 

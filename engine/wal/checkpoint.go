@@ -242,7 +242,7 @@ func (l *Log) dropCache(c checkpoint, segments []*segment) {
 		return
 	}
 	for i, s := range segments {
-		if f, open := s.file.file.(env.CacheDropper); open {
+		if f := s.file.file; f != nil {
 			f.DropCache(c.segments[i].Bytes)
 		}
 	}

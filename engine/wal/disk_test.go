@@ -416,3 +416,11 @@ func (f *fakeFile) Close() {
 		f.m.open--
 	}
 }
+
+func (m *mount) RemoveSlowly(name string, done func(error)) { m.Remove(name, done) }
+func (m *mount) MakeBuffer() []byte                         { return nil }
+func (m *mount) Stalled() time.Duration                     { return 0 }
+func (m *mount) FreeBytes() (int64, bool)                   { return 0, false }
+
+func (f *fakeFile) Identity() uint64 { return 0 }
+func (f *fakeFile) DropCache(int64)  {}

@@ -87,7 +87,7 @@ func (l *Log) removeNext() {
 		}
 	}
 	s := r.queue[0]
-	env.RemoveSlowly(l.env.Disk, l.store.Path(s.fileName()), check)
+	l.env.Disk.RemoveSlowly(l.store.Path(s.fileName()), check)
 	if s.marked {
 		l.env.Disk.Remove(l.store.Path(s.repairMark()), check)
 	}

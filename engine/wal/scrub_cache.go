@@ -16,9 +16,9 @@ func (l *Log) DropCache(t *env.Task) {
 		}
 		h := s.file
 		t.Await(func(done func()) {
-			h.use(func(f env.File, _ error) { // the scrub reports a file that does not open
-				if cached, ok := f.(env.CacheDropper); ok {
-					cached.DropCache(math.MaxInt64)
+			h.use(func(f env.File, err error) { // the scrub reports a file that does not open
+				if err == nil {
+					f.DropCache(math.MaxInt64)
 				}
 				h.done()
 				done()

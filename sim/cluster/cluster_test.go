@@ -104,7 +104,8 @@ type flipper struct {
 	left *int
 }
 
-func (f flipper) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (f flipper) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	frame := env.Join(pieces)
 	if *f.left--; *f.left == 0 {
 		frame = slices.Clone(frame)
 		frame[len(frame)/2] ^= 1
@@ -134,11 +135,11 @@ type bomb struct {
 	left *int
 }
 
-func (b bomb) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (b bomb) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
 	if *b.left--; *b.left == 0 {
 		panic("boom")
 	}
-	b.Network.Send(to, lane, frame)
+	b.Network.Send(to, lane, pieces...)
 }
 
 func TestAPanicOfANodeIsAViolation(t *testing.T) {

@@ -41,7 +41,8 @@ type limited struct {
 	know []*process // the processes whose frame limit this sender knows
 }
 
-func (l *limited) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (l *limited) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	frame := env.Join(pieces)
 	c := l.p.c
 	h := c.hosts[to-1]
 	if h.takes(len(frame)) {

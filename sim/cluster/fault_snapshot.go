@@ -83,7 +83,8 @@ func (p *process) followSnapshotted(e *env.Event) {
 	}
 }
 
-func (w *witness) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (w *witness) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	frame := env.Join(pieces)
 	if own := &w.p.host.old; own.backup != nil && own.snapshot != nil && own.snapshot.ahead {
 		own.snapshot.frames[frameKey(frame)] = true
 	}

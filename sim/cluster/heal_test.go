@@ -104,9 +104,9 @@ type mute struct {
 	c *Cluster
 }
 
-func (m mute) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (m mute) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
 	if !m.c.Healed() {
-		m.Network.Send(to, lane, frame)
+		m.Network.Send(to, lane, pieces...)
 	}
 }
 

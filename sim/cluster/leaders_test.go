@@ -22,9 +22,9 @@ type outOfOrder struct {
 	from, to sim.Time
 }
 
-func (n outOfOrder) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (n outOfOrder) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
 	if now := n.c.Now(); now < n.from || now >= n.to {
-		n.Network.Send(to, lane, frame)
+		n.Network.Send(to, lane, pieces...)
 	}
 }
 

@@ -16,9 +16,9 @@ type muteFor struct {
 	lasts time.Duration
 }
 
-func (m muteFor) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (m muteFor) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
 	if !m.c.Healed() || time.Duration(m.c.Now()-m.c.HealedNs()) > m.lasts {
-		m.Network.Send(to, lane, frame)
+		m.Network.Send(to, lane, pieces...)
 	}
 }
 

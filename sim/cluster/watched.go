@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/access"
-	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
@@ -21,15 +20,11 @@ type watchedNode struct {
 	p *process
 }
 
-// servedNode has the methods of engine.Node that Kafka's server uses, including those that it only asks for.
+// servedNode has the methods of engine.Node that Kafka's server uses.
 type servedNode interface {
 	kafka.Node
 	kafka.Transactions
 	kafka.Guide
-	FullDisks() string
-	Hears(node env.NodeID) bool
-	Leading() int
-	MayMissReport(p *engine.PartitionStatus) bool
 }
 
 func (p *process) watched() watchedNode { return watchedNode{p.node, p} }

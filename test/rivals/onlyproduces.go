@@ -60,3 +60,5 @@ func (onlyProduces) Coordinators() []*groups.Coordinator { return nil }
 func (onlyProduces) GroupBarrier(_ string, _ time.Duration, done func(groups.Code)) {
 	done(groups.NotCoordinator)
 }
+
+func (onlyProduces) FullDisks() string { return "" }

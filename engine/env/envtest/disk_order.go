@@ -170,13 +170,13 @@ func diskSlowRemoval(s *diskScript) {
 	f.Close()
 	var created error
 	s.must(s.AwaitError(func(done func(error)) {
-		env.RemoveSlowly(s.disk, "a", done)
+		s.disk.RemoveSlowly("a", done)
 		s.disk.Open("a", env.OpenNew, func(_ env.File, err error) { created = err })
 	}))
 	s.lists("", "a")
 	s.must(created)
 	s.holds(s.open("a", env.OpenExisting), "")
-	s.fails(s.AwaitError(func(done func(error)) { env.RemoveSlowly(s.disk, "b", done) }), env.ErrNotExist)
+	s.fails(s.AwaitError(func(done func(error)) { s.disk.RemoveSlowly("b", done) }), env.ErrNotExist)
 }
 
 func diskNotInside(s *diskScript) {

@@ -31,7 +31,8 @@ type observedNetwork struct {
 	frame func(from, to env.NodeID, lane env.Lane, frame []byte)
 }
 
-func (o *observedNetwork) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (o *observedNetwork) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	frame := env.Join(pieces)
 	o.frame(o.from, to, lane, frame)
 	o.Network.Send(to, lane, frame)
 }

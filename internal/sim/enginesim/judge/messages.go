@@ -32,7 +32,8 @@ func (w *watchedNetwork) Attach(r env.Receiver) {
 	w.Network.Attach(w)
 }
 
-func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, frame []byte) {
+func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
+	frame := env.Join(pieces)
 	if lane == env.Urgent || lane == env.Append && len(frame) <= smallFrame {
 		for _, m := range w.judge.messagesOf(frame) {
 			w.judge.probes.ReachIf(m.Own != nil && m.Own.Kind == wire.ControlHeard, probes.HeartbeatsShared)
