@@ -18,6 +18,7 @@ import (
 	"go/types"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -83,13 +84,19 @@ func (r rule) changed(ways string) []string {
 func without(now, old []finding) []finding {
 	had := map[string]int{}
 	for _, f := range old {
-		had[f.code]++
+		had[unqualified(f.code)]++
 	}
 	return slices.DeleteFunc(now, func(f finding) bool {
-		had[f.code]--
-		return had[f.code] >= 0
+		code := unqualified(f.code)
+		had[code]--
+		return had[code] >= 0
 	})
 }
+
+var qualifier = regexp.MustCompile(`(^|[^.\w])[a-z]+\.([A-Z])`)
+
+// unqualified returns code without the names of packages, so that it stays old when what it uses has moved.
+func unqualified(code string) string { return qualifier.ReplaceAllString(code, "$1$2") }
 
 // findIn returns the findings in the Go files that some commands of git list.
 func findIn(find finder, read func(name string) ([]byte, error), commands ...[]string) ([]finding, error) {
