@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -18,7 +19,7 @@ func absentVoters() Scenario {
 		Schedule: func(seed uint64) cluster.Schedule {
 			draw := sim.NewRand(seed, name, 0)
 			s := cluster.Defaults(seed)
-			s.Scenario, s.Managed, s.Heal = name, true, cluster.HealAll
+			s.Scenario, s.Managed, s.Heal = name, true, schedule.HealAll
 			s.Nodes, s.Partitions, s.Replication, s.MinISR = 5, 1+draw.Pick(3), 5, 1
 			s.DurationNs = int64(40 * time.Second)
 			away, from := []uint64{4, 5}, drawNs(draw, 3*time.Second, 6*time.Second)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/quiet"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -54,11 +55,11 @@ func benchmark(name, about string, change func(*cluster.Schedule)) Scenario {
 			s.Faults = []cluster.Fault{
 				{
 					AtNs: draw.Between(int64(10*time.Second), int64(20*time.Second)), ForNs: int64(3 * time.Second),
-					Kind: cluster.Crash, Role: cluster.RoleLeader,
+					Kind: cluster.Crash, Role: schedule.RoleLeader,
 				},
 				{
 					AtNs: draw.Between(int64(30*time.Second), int64(45*time.Second)), ForNs: int64(5 * time.Second),
-					Kind: cluster.Partition, Role: cluster.RoleLeader,
+					Kind: cluster.Partition, Role: schedule.RoleLeader,
 				},
 			}
 			change(&s)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -32,7 +33,7 @@ func busyPartitions() Scenario {
 			w.QuietTopic, w.Clients, w.ValueBytes = true, 1000, 2<<10
 			w.ProducesPerMinute, w.FetchesPerMinute, w.ListsPerMinute = 600_000, 0, 0
 			w.AttemptTimeoutNs, w.DeadlineNs = int64(15*time.Second), int64(15*time.Second)
-			f := cluster.Fault{AtNs: drawNs(draw, 3*time.Second, 4*time.Second), Role: cluster.RoleFollower, Group: uint64(s.Partitions)}
+			f := cluster.Fault{AtNs: drawNs(draw, 3*time.Second, 4*time.Second), Role: schedule.RoleFollower, Group: uint64(s.Partitions)}
 			switch draw.Pick(3) {
 			case 0:
 				f.Kind, f.ForNs = cluster.Pause, int64(3*time.Second)

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -47,7 +48,7 @@ func compaction() Scenario {
 
 // drawCompaction makes the topics compacted, with settings that cause several compactions in a run.
 func drawCompaction(s *cluster.Schedule, draw *sim.Rand) {
-	s.Workload.CleanupPolicy = pick(draw, cluster.CleanupCompact, cluster.CleanupCompact, cluster.CleanupBoth)
+	s.Workload.CleanupPolicy = pick(draw, schedule.CleanupCompact, schedule.CleanupCompact, schedule.CleanupBoth)
 	s.Workload.Keys = pick(draw, 3, 10, 40)
 	s.Workload.TombstonePPM = pick(draw, uint64(50_000), 200_000, 500_000)
 	s.Engine.MinDirtyPPM = pick(draw, uint64(1), 200_000, 500_000)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -61,7 +62,7 @@ func consumerProtocol() Scenario {
 	}
 }
 
-func drawConsumerGroups(w *cluster.WorkloadSpec, draw *sim.Rand) {
+func drawConsumerGroups(w *schedule.WorkloadSpec, draw *sim.Rand) {
 	w.ConsumerGroups = pick(draw, 1, 1, 2)
 	w.GroupMembers = pick(draw, 2, 3, 5)
 }

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -27,12 +29,12 @@ func crashRecovery() Scenario {
 					Kind: []string{cluster.Crash, cluster.PowerLoss}[draw.Pick(2)], Nodes: []uint64{1 + uint64(draw.Pick(3))},
 				}
 				if draw.Chance(1, 2) {
-					f.On, f.DelayNs = cluster.OnWrite, draw.Between(0, int64(500*time.Microsecond))
+					f.On, f.DelayNs = schedule.OnWrite, draw.Between(0, int64(500*time.Microsecond))
 				}
 				s.Faults = append(s.Faults, f)
 				if draw.Chance(1, 3) {
 					again := f
-					again.On, again.DelayNs = cluster.OnStart, draw.Between(0, int64(5*time.Millisecond))
+					again.On, again.DelayNs = schedule.OnStart, draw.Between(0, int64(5*time.Millisecond))
 					s.Faults = append(s.Faults, again)
 				}
 			}
@@ -44,16 +46,16 @@ func crashRecovery() Scenario {
 
 func checkRecovery(r *cluster.Result) []checker.Violation {
 	v := verdict{scenario: "crash-recovery"}
-	kills := marks(r, cluster.MarkFault)
+	kills := marks(r, timeline.MarkFault)
 	if len(kills) == 0 {
 		v.fail(0, "no node was killed")
 	}
 	for _, kill := range kills {
 		node := kill.Nodes[0]
-		if _, back := first(r, kill.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkServes && m.Node == node }); !back {
+		if _, back := first(r, kill.AtNs, func(m timeline.Mark) bool { return m.Kind == timeline.MarkServes && m.Node == node }); !back {
 			v.fail(kill.AtNs, "node %d never served again after it was killed", node)
 		}
-		found, recovered := first(r, kill.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkRecovered && m.Node == node })
+		found, recovered := first(r, kill.AtNs, func(m timeline.Mark) bool { return m.Kind == timeline.MarkRecovered && m.Node == node })
 		if recovered && found.Term == 0 {
 			v.fail(found.AtNs, "node %d came back with an empty log", node)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -105,7 +106,7 @@ func (w CrashWorkload) point(seed uint64) cluster.Schedule {
 func (w CrashWorkload) crash(operation int, mode string) cluster.Fault {
 	f := cluster.Fault{
 		AtNs: int64(w.from), ForNs: int64(20 * time.Millisecond), Kind: cluster.PowerLoss, Nodes: []uint64{1},
-		On: cluster.OnIO, Nth: operation, Mode: mode,
+		On: schedule.OnIO, Nth: operation, Mode: mode,
 	}
 	if mode == "" {
 		f.Kind = cluster.Crash
@@ -120,12 +121,12 @@ func (w CrashWorkload) crash(operation int, mode string) cluster.Fault {
 // crash.
 func (w CrashWorkload) crashAgain(crash cluster.Fault, draw *sim.Rand) cluster.Fault {
 	second := crash
-	second.AtNs, second.On, second.Nth = crash.AtNs+1, cluster.OnRecoveryIO, int(draw.Between(1, 24))
+	second.AtNs, second.On, second.Nth = crash.AtNs+1, schedule.OnRecoveryIO, int(draw.Between(1, 24))
 	if draw.Chance(1, 2) {
 		second.Kind, second.Mode = cluster.PowerLoss, pick(draw, crashModes[1:]...)
 	}
 	if w.restarts {
-		second.On, second.Nth, second.DelayNs = cluster.OnStart, 0, draw.Between(0, int64(10*time.Millisecond))
+		second.On, second.Nth, second.DelayNs = schedule.OnStart, 0, draw.Between(0, int64(10*time.Millisecond))
 	}
 	return second
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -18,7 +19,7 @@ func (w CrashWorkload) Base() cluster.Schedule {
 	s.Scenario = "crashpoints-" + w.Name
 	s.DurationNs = int64(w.until)
 	s.Engine.MaxBatchBytes = 2 << 10
-	s.Workload = cluster.WorkloadSpec{
+	s.Workload = schedule.WorkloadSpec{
 		Clients: 4, ProducesPerMinute: 6000, FetchesPerMinute: 600, ListsPerMinute: 600,
 		LinearizablePPM: 500_000, ValueBytes: 400, RetryUnknown: true,
 		AttemptTimeoutNs: int64(300 * time.Millisecond), DeadlineNs: int64(4 * time.Second),

@@ -8,6 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -25,7 +27,7 @@ func TestEachSeedIsACrashPoint(t *testing.T) {
 			}
 			led := len(w.Base().Faults) // index of the crash, which comes after the faults of Base
 			f := s.Faults[led]
-			if f.On != cluster.OnIO || f.AtNs != int64(w.from) || s.Seed != w.Base().Seed {
+			if f.On != schedule.OnIO || f.AtNs != int64(w.from) || s.Seed != w.Base().Seed {
 				t.Fatalf("seed %d: %+v", seed, f)
 			}
 			seen[[3]any{f.Nth, f.Kind, f.Mode}]++
@@ -95,9 +97,9 @@ func TestCrashPointsStrike(t *testing.T) {
 
 // struck reports whether node 1 crashed after a disk operation between w.from and w.until.
 func struck(r *cluster.Result, w CrashWorkload) bool {
-	return slices.ContainsFunc(r.Timeline, func(m cluster.Mark) bool {
+	return slices.ContainsFunc(r.Timeline, func(m timeline.Mark) bool {
 		at := m.AtNs - r.LoadedNs
-		return m.Kind == cluster.MarkFault && slices.Equal(m.Nodes, []uint64{1}) && strings.Contains(m.Text, "right after an operation of the disk") &&
+		return m.Kind == timeline.MarkFault && slices.Equal(m.Nodes, []uint64{1}) && strings.Contains(m.Text, "right after an operation of the disk") &&
 			at >= int64(w.from) && at < int64(w.until)
 	})
 }

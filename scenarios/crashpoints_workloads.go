@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -83,7 +84,7 @@ func crashProcedures() []CrashWorkload {
 			shows: []checker.EventKind{checker.EventFenced, checker.EventBooted, checker.EventReplica, checker.EventMembers},
 			knobs: func(s *cluster.Schedule) {
 				procedureLoad(s)
-				restartDamaged(s, cluster.AreaJournal)
+				restartDamaged(s, schedule.AreaJournal)
 				s.Seed = 5 // with this seed the rot is not at the end of the journal, where recovery would remove it as a torn write
 			},
 		},
@@ -93,7 +94,7 @@ func crashProcedures() []CrashWorkload {
 			shows: []checker.EventKind{checker.EventFenced, checker.EventBooted, checker.EventReplica, checker.EventMembers, checker.EventCheckpoint},
 			knobs: func(s *cluster.Schedule) {
 				procedureLoad(s)
-				restartDamaged(s, cluster.AreaCheckpoint, cluster.AreaCheckpoint)
+				restartDamaged(s, schedule.AreaCheckpoint, schedule.AreaCheckpoint)
 			},
 		},
 		{
@@ -102,7 +103,7 @@ func crashProcedures() []CrashWorkload {
 			shows: []checker.EventKind{checker.EventRepaired, checker.EventCheckpoint},
 			knobs: func(s *cluster.Schedule) {
 				procedureLoad(s)
-				restartDamaged(s, cluster.AreaCheckpoint)
+				restartDamaged(s, schedule.AreaCheckpoint)
 			},
 		},
 		{
@@ -113,7 +114,7 @@ func crashProcedures() []CrashWorkload {
 				procedureLoad(s)
 				s.Engine.ScrubBytesPerSecond, s.Engine.ChunkBytes = 1<<20, 2<<10
 				s.Faults = append(s.Faults, cluster.Fault{
-					AtNs: int64(1500 * time.Millisecond), Kind: cluster.Rot, Nodes: []uint64{1}, Area: cluster.AreaSegment,
+					AtNs: int64(1500 * time.Millisecond), Kind: cluster.Rot, Nodes: []uint64{1}, Area: schedule.AreaSegment,
 				})
 			},
 		},

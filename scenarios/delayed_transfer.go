@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -22,7 +23,7 @@ func delayedTransfer() Scenario {
 			s.Scenario = "delayed-transfer"
 			s.DurationNs = int64(35 * time.Second)
 			s.Engine.LeaseNs = int64(100 * time.Millisecond)
-			s.Workload = cluster.WorkloadSpec{
+			s.Workload = schedule.WorkloadSpec{
 				Clients: 20, ProducesPerMinute: 6000, ListsPerMinute: 12_000, ValueBytes: 32,
 				AttemptTimeoutNs: int64(20 * time.Millisecond), DeadlineNs: int64(5 * time.Second),
 			}
@@ -30,9 +31,9 @@ func delayedTransfer() Scenario {
 			for at := 2 * time.Second; at < 32*time.Second; at += draw.Duration(2*time.Second, 3*time.Second) {
 				late := draw.Duration(50*time.Millisecond, 800*time.Millisecond)
 				s.Faults = append(s.Faults,
-					cluster.Fault{AtNs: int64(at), ForNs: int64(late), Kind: cluster.Clog, Direction: cluster.DirectionIn, Role: cluster.RoleISRFollower},
-					cluster.Fault{AtNs: int64(at), Kind: cluster.TransferLeader, Role: cluster.RoleISRFollower},
-					cluster.Fault{AtNs: int64(at + late), ForNs: int64(400 * time.Millisecond), Kind: cluster.OneWay, Direction: cluster.DirectionIn, Role: cluster.RoleLeader},
+					cluster.Fault{AtNs: int64(at), ForNs: int64(late), Kind: cluster.Clog, Direction: schedule.DirectionIn, Role: schedule.RoleISRFollower},
+					cluster.Fault{AtNs: int64(at), Kind: cluster.TransferLeader, Role: schedule.RoleISRFollower},
+					cluster.Fault{AtNs: int64(at + late), ForNs: int64(400 * time.Millisecond), Kind: cluster.OneWay, Direction: schedule.DirectionIn, Role: schedule.RoleLeader},
 				)
 			}
 			return s

@@ -129,11 +129,11 @@ func mishapAtCall(draw *sim.Rand, at int64, nodes []uint64) cluster.Fault {
 // dethrone returns a fault that gives a group another leader.
 func dethrone(draw *sim.Rand, at int64, group uint64) cluster.Fault {
 	f := cluster.Fault{
-		AtNs: at, ForNs: drawNs(draw, 100*time.Millisecond, 1500*time.Millisecond), Role: cluster.RoleLeader, Group: group,
+		AtNs: at, ForNs: drawNs(draw, 100*time.Millisecond, 1500*time.Millisecond), Role: schedule.RoleLeader, Group: group,
 		Kind: pick(draw, cluster.Crash, cluster.Crash, cluster.PowerLoss, cluster.Stop, cluster.Pause, cluster.Partition, cluster.TransferLeader),
 	}
 	if f.Kind == cluster.TransferLeader {
-		f.Role = cluster.RoleISRFollower
+		f.Role = schedule.RoleISRFollower
 		f.ForNs = 0
 	}
 	return f

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -24,7 +25,7 @@ var operatorDrill = drill{
 			s.Joiners = 9
 		}
 		s.DurationNs = int64(2 * drillLoad)
-		s.Workload = cluster.WorkloadSpec{Clients: 1, ProducesPerMinute: 1500, ValueBytes: 200}
+		s.Workload = schedule.WorkloadSpec{Clients: 1, ProducesPerMinute: 1500, ValueBytes: 200}
 		// Only the clocks order two recoveries from the same state, and this operator needs no more than a second for
 		// one.
 		s.Clock.WallSpreadNs = int64(100 * time.Millisecond)
@@ -50,8 +51,8 @@ var operatorDrill = drill{
 		rot := func(area string) cluster.Fault { return cluster.Fault{Kind: cluster.Rot, Area: area} }
 		for range draw.Pick(6) {
 			s.Faults = append(s.Faults, anyMember(s, draw, pick(draw,
-				rot(cluster.AreaSegment), rot(cluster.AreaSegment), rot(cluster.AreaSegment), rot(cluster.AreaSegment),
-				rot(cluster.AreaJournal), rot(cluster.AreaCheckpoint),
+				rot(schedule.AreaSegment), rot(schedule.AreaSegment), rot(schedule.AreaSegment), rot(schedule.AreaSegment),
+				rot(schedule.AreaJournal), rot(schedule.AreaCheckpoint),
 				cluster.Fault{Kind: cluster.LostDisk}, cluster.Fault{Kind: cluster.LostDisk},
 				cluster.Fault{Kind: lose},
 			)))
@@ -62,6 +63,6 @@ var operatorDrill = drill{
 // anyMember lets a fault strike at any time, and any nodes that the cluster has then.
 func anyMember(s *cluster.Schedule, draw *sim.Rand, f cluster.Fault) cluster.Fault {
 	f.AtNs = draw.Between(int64(time.Second), s.DurationNs-int64(time.Second))
-	f.Role = cluster.RoleFollower
+	f.Role = schedule.RoleFollower
 	return f
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -15,7 +16,7 @@ var membersDrill = drill{
 	press: func(s *cluster.Schedule, draw *sim.Rand) {
 		threeReplicas(s, pick(draw, 4, 5, 5), pick(draw, 1, 1, 2))
 		s.Managed = true
-		s.Heal = cluster.HealAll // see manage
+		s.Heal = schedule.HealAll // see manage
 		s.Joiners = draw.Pick(2)
 		s.Limits["LostEvery"] = int64(200 * time.Millisecond)
 		s.Faults = drawJoin(s, draw, drawNs(draw, 0, 2*time.Second))
@@ -26,13 +27,13 @@ var membersDrill = drill{
 			if draw.Chance(2, 3) { // the leader falls right after it has proposed or applied a change of the members
 				other = dethrone(draw, at, move.Group)
 				if other.Kind != cluster.TransferLeader {
-					other.On = cluster.OnRare
+					other.On = schedule.OnRare
 					other.Nth = 1 + draw.Pick(3)
 				}
 			}
 			later := dethrone(draw, at+drawNs(draw, 0, time.Second), move.Group)
 			if later.Kind != cluster.TransferLeader {
-				later.On = cluster.OnJoint
+				later.On = schedule.OnJoint
 				later.ForNs /= 3
 			}
 			s.Faults = append(s.Faults, move, other, later)

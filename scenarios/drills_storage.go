@@ -25,7 +25,7 @@ var journalDrill = drill{
 		e.ChunkBytes = 2 << 10
 		e.ShipBytesPerSecond = 0
 		s.Limits["Journal.PendingBytes"] = byDefault // the values that are drawn exceed such a journal
-		s.Workload = cluster.WorkloadSpec{
+		s.Workload = schedule.WorkloadSpec{
 			Clients: 24, ProducesPerMinute: 4000, FetchesPerMinute: 120, ListsPerMinute: 60, CommandsPerMinute: pick(draw, int64(0), 2400),
 			DeletesPerMinute: s.Workload.DeletesPerMinute, ValueBytes: pick(draw, 100, 400, 1200, 1200), FetchBytes: 8 << 10,
 			AttemptTimeoutNs: int64(300 * time.Millisecond), DeadlineNs: int64(500 * time.Millisecond),
@@ -48,7 +48,7 @@ var journalDrill = drill{
 			case 0: // the mishap strikes a clean stop
 				s.Faults = append(s.Faults, cluster.Fault{AtNs: at, ForNs: f.ForNs, Kind: cluster.Stop, Nodes: f.Nodes})
 			case 1, 2: // another one strikes the recovery
-				again := mishap(draw, at+1, f.Nodes, cluster.OnRecoveryIO, 40)
+				again := mishap(draw, at+1, f.Nodes, schedule.OnRecoveryIO, 40)
 				s.Faults = append(s.Faults, again)
 			case 3: // a new or deleted group makes the journal begin a file
 				if s.Managed {
@@ -80,7 +80,7 @@ var snapshotDrill = drill{
 		for _, at := range []int64{0, int64(drillLoad / 2)} {
 			back := at + drawNs(draw, 1500*time.Millisecond, 2500*time.Millisecond)
 			s.Faults = append(s.Faults, cluster.Fault{AtNs: at, ForNs: back - at, Kind: pick(draw, cluster.Crash, cluster.Partition), Nodes: away})
-			s.Faults = append(s.Faults, mishap(draw, back, away, cluster.OnStageIO, 25), mishap(draw, back, away, cluster.OnInstallIO, 6))
+			s.Faults = append(s.Faults, mishap(draw, back, away, schedule.OnStageIO, 25), mishap(draw, back, away, schedule.OnInstallIO, 6))
 			if draw.Chance(1, 3) {
 				s.Faults = append(s.Faults, barelyRoom(draw, back, away))
 			}
@@ -105,9 +105,9 @@ var repairDrill = drill{
 		for _, at := range spread(draw, 6)[1:] {
 			damage := cluster.Fault{
 				AtNs: at, Kind: pick(draw, cluster.Rot, cluster.Rot, cluster.BadRead), Nodes: victim, Sectors: pick(draw, 1, 1, 4),
-				Area: pick(draw, cluster.AreaSegment, cluster.AreaSegment, cluster.AreaSegment, drawArea(draw)),
+				Area: pick(draw, schedule.AreaSegment, schedule.AreaSegment, schedule.AreaSegment, drawArea(draw)),
 			}
-			s.Faults = append(s.Faults, damage, mishap(draw, at, victim, cluster.OnStageIO, 12), dethrone(draw, at+drawNs(draw, 0, time.Second), anyPartition(s, draw)))
+			s.Faults = append(s.Faults, damage, mishap(draw, at, victim, schedule.OnStageIO, 12), dethrone(draw, at+drawNs(draw, 0, time.Second), anyPartition(s, draw)))
 		}
 		switch draw.Pick(6) {
 		case 0, 1:
@@ -132,10 +132,10 @@ func loseCheckpoints(s *cluster.Schedule, draw *sim.Rand, victim []uint64) {
 	at := drawNs(draw, 2*time.Second, 5*time.Second)
 	s.Faults = append(s.Faults,
 		cluster.Fault{AtNs: at, ForNs: int64(100 * time.Millisecond), Kind: cluster.Crash, Nodes: victim},
-		mishap(draw, at+1, victim, cluster.OnInstallIO, 12))
+		mishap(draw, at+1, victim, schedule.OnInstallIO, 12))
 	for i := range int64(8) {
 		s.Faults = append(s.Faults, cluster.Fault{
-			AtNs: at + 2 + i, Kind: cluster.Rot, Nodes: victim, Area: cluster.AreaCheckpoint,
+			AtNs: at + 2 + i, Kind: cluster.Rot, Nodes: victim, Area: schedule.AreaCheckpoint,
 		})
 	}
 }
@@ -149,7 +149,7 @@ func damageAllCopies(s *cluster.Schedule, draw *sim.Rand) {
 	s.Faults = slices.DeleteFunc(s.Faults, func(f cluster.Fault) bool { return f.Area != "" || f.Group > 1 })
 	for _, at := range spread(draw, 3)[1:] {
 		s.Faults = append(s.Faults, cluster.Fault{
-			AtNs: at, Kind: cluster.Rot, Role: cluster.RoleAll, Area: cluster.AreaSegment,
+			AtNs: at, Kind: cluster.Rot, Role: schedule.RoleAll, Area: schedule.AreaSegment,
 		})
 	}
 }
@@ -168,7 +168,7 @@ var compactionDrill = drill{
 		e.SegmentNs = int64(time.Second)
 		e.RetentionBytes = e.SegmentBytes * draw.Between(2, 6)
 		e.RetentionNs = pick(draw, 0, drawNs(draw, 2*time.Second, 6*time.Second))
-		s.Workload.CleanupPolicy = cluster.CleanupBoth
+		s.Workload.CleanupPolicy = schedule.CleanupBoth
 		s.Workload.DeletesPerMinute = pick(draw, int64(0), 20, 60)
 		s.Limits["RetentionEvery"] = int64(200 * time.Millisecond)
 		drawSlowPlaces(s, draw)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -38,7 +39,7 @@ func TestALeaderWithoutMetadataHandsOver(t *testing.T) {
 	var elected int64
 	for _, m := range runSaved(t, "testdata/leader-without-metadata.json").Timeline {
 		switch {
-		case m.Kind != cluster.MarkLeader || m.Group != 2:
+		case m.Kind != timeline.MarkLeader || m.Group != 2:
 		case elected > 0:
 			if led := time.Duration(m.AtNs - elected); led > time.Second {
 				t.Errorf("node 3 has led for %v", led)

@@ -97,18 +97,18 @@ func drawTarget(s *cluster.Schedule, draw *sim.Rand, f cluster.Fault) cluster.Fa
 	f.Group = 1 + draw.Below(uint64(s.Partitions+s.Unreplicated))
 	switch draw.Pick(8) {
 	case 0, 1:
-		f.Role = cluster.RoleLeader
+		f.Role = schedule.RoleLeader
 	case 2, 3:
-		f.Role = cluster.RoleFollower
+		f.Role = schedule.RoleFollower
 	case 4:
-		f.Role = pick(draw, cluster.RoleISRFollower, cluster.RoleLongestLog, cluster.RoleShortestLog)
+		f.Role = pick(draw, schedule.RoleISRFollower, schedule.RoleLongestLog, schedule.RoleShortestLog)
 	default:
 		f.Group = 0
 		f.Nodes = []uint64{1 + draw.Below(uint64(s.Nodes))}
 	}
 	single := s.Replication == 1 || f.Group > uint64(s.Partitions)
-	if single && (f.Role == cluster.RoleFollower || f.Role == cluster.RoleISRFollower) {
-		f.Role = cluster.RoleLeader // a partition with one replica has no followers, so the fault would strike nobody
+	if single && (f.Role == schedule.RoleFollower || f.Role == schedule.RoleISRFollower) {
+		f.Role = schedule.RoleLeader // a partition with one replica has no followers, so the fault would strike nobody
 	}
 	return f
 }
@@ -140,7 +140,7 @@ func drawNs(draw *sim.Rand, lo, hi time.Duration) int64 { return draw.Between(in
 func drawCrash(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	f := drawTarget(s, draw, cluster.Fault{AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, 4*time.Second), Kind: cluster.Crash})
 	if draw.Chance(1, 3) {
-		f.On, f.DelayNs = cluster.OnWrite, draw.Between(0, s.Disk.SyncNs)
+		f.On, f.DelayNs = schedule.OnWrite, draw.Between(0, s.Disk.SyncNs)
 	}
 	return []cluster.Fault{f}
 }
@@ -151,7 +151,7 @@ func drawPowerLoss(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 		Mode: pick(draw, "any", "all", "prefix", "subset", "torn"),
 	})
 	if draw.Chance(2, 3) {
-		f.On, f.DelayNs = cluster.OnWrite, draw.Between(s.Disk.WriteNs, s.Disk.WriteNs+s.Disk.SyncNs)
+		f.On, f.DelayNs = schedule.OnWrite, draw.Between(s.Disk.WriteNs, s.Disk.WriteNs+s.Disk.SyncNs)
 	}
 	return []cluster.Fault{f}
 }
@@ -163,7 +163,7 @@ func drawPartition(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 		AtNs: at, ForNs: drawNs(draw, 500*time.Millisecond, 6*time.Second), Kind: cluster.Partition, Clients: draw.Chance(1, 5),
 	})
 	switch {
-	case f.Role == cluster.RoleLeader:
+	case f.Role == schedule.RoleLeader:
 		f.Count = 1 + draw.Pick((s.Replication+1)/2)
 	case len(f.Nodes) > 0 && s.Nodes > 3 && draw.Chance(1, 2):
 		other := 1 + draw.Below(uint64(s.Nodes))
@@ -177,7 +177,7 @@ func drawPartition(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 func drawOneWay(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	return []cluster.Fault{drawTarget(s, draw, cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 500*time.Millisecond, 5*time.Second), Kind: cluster.OneWay,
-		Direction: pick(draw, cluster.DirectionIn, cluster.DirectionOut),
+		Direction: pick(draw, schedule.DirectionIn, schedule.DirectionOut),
 	})}
 }
 
@@ -211,7 +211,7 @@ func drawPageCacheTrap(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.
 
 func drawBlackout(_ *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	return []cluster.Fault{{
-		AtNs: at, ForNs: drawNs(draw, 300*time.Millisecond, 2*time.Second), Kind: cluster.PowerLoss, Role: cluster.RoleAll,
+		AtNs: at, ForNs: drawNs(draw, 300*time.Millisecond, 2*time.Second), Kind: cluster.PowerLoss, Role: schedule.RoleAll,
 		Mode: pick(draw, "any", "all", "subset"),
 	}}
 }
@@ -224,7 +224,7 @@ func drawCrashLoop(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 		faults = append(faults, cluster.Fault{
 			AtNs: at + i + 1, ForNs: drawNs(draw, 10*time.Millisecond, 300*time.Millisecond),
 			Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node,
-			On: cluster.OnStart, DelayNs: drawNs(draw, 0, 5*time.Millisecond),
+			On: schedule.OnStart, DelayNs: drawNs(draw, 0, 5*time.Millisecond),
 		})
 	}
 	return faults

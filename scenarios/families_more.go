@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -13,7 +14,7 @@ import (
 func drawCrashPoint(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	f := drawTarget(s, draw, cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 20*time.Millisecond, 2*time.Second), Kind: pick(draw, cluster.Crash, cluster.PowerLoss),
-		On: pick(draw, cluster.OnIO, cluster.OnSync), Nth: int(draw.Between(1, 40)), Mode: "any",
+		On: pick(draw, schedule.OnIO, schedule.OnSync), Nth: int(draw.Between(1, 40)), Mode: "any",
 	})
 	if !draw.Chance(1, 2) {
 		return []cluster.Fault{f}
@@ -21,17 +22,17 @@ func drawCrashPoint(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fau
 	// The restarted process dies at another operation, while it recovers.
 	again := f
 	again.AtNs++
-	again.Kind, again.On, again.Nth = pick(draw, cluster.Crash, cluster.PowerLoss), cluster.OnRecoveryIO, int(draw.Between(1, 30))
+	again.Kind, again.On, again.Nth = pick(draw, cluster.Crash, cluster.PowerLoss), schedule.OnRecoveryIO, int(draw.Between(1, 30))
 	return []cluster.Fault{f, again}
 }
 
 func drawPartialBlackout(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	f := cluster.Fault{
-		AtNs: at, ForNs: drawNs(draw, 300*time.Millisecond, 3*time.Second), Kind: cluster.PowerLoss, Role: cluster.RoleLeader,
+		AtNs: at, ForNs: drawNs(draw, 300*time.Millisecond, 3*time.Second), Kind: cluster.PowerLoss, Role: schedule.RoleLeader,
 		Group: 1 + draw.Below(uint64(s.Partitions)), Count: 2, Mode: pick(draw, "any", "all", "torn"),
 	}
 	if draw.Chance(1, 2) {
-		f.On, f.DelayNs = cluster.OnWrite, draw.Between(s.Disk.WriteNs, s.Disk.WriteNs+s.Disk.SyncNs)
+		f.On, f.DelayNs = schedule.OnWrite, draw.Between(s.Disk.WriteNs, s.Disk.WriteNs+s.Disk.SyncNs)
 	}
 	return []cluster.Fault{f}
 }
@@ -40,7 +41,7 @@ func drawPartialBlackout(s *cluster.Schedule, draw *sim.Rand, at int64) []cluste
 // its neighbours. With a bridge, a few nodes reach all others, and the remaining nodes are split
 // into two halves that do not reach each other.
 func drawShape(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
-	f := cluster.Fault{AtNs: at, ForNs: drawNs(draw, time.Second, 6*time.Second), Kind: cluster.Ring, Role: cluster.RoleAll}
+	f := cluster.Fault{AtNs: at, ForNs: drawNs(draw, time.Second, 6*time.Second), Kind: cluster.Ring, Role: schedule.RoleAll}
 	switch {
 	case draw.Chance(1, 2):
 		f = drawTarget(s, draw, f)
@@ -49,7 +50,7 @@ func drawShape(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	// neighbours, so nothing would be cut. The fault therefore also cuts one direction between
 	// neighbours: each node can send to only one neighbour.
 	case s.Nodes < 4 || draw.Chance(1, 3):
-		f.Direction = pick(draw, cluster.DirectionIn, cluster.DirectionOut)
+		f.Direction = pick(draw, schedule.DirectionIn, schedule.DirectionOut)
 	}
 	return []cluster.Fault{f}
 }
@@ -68,7 +69,7 @@ func drawReset(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 func drawClog(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	return []cluster.Fault{drawTarget(s, draw, cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 100*time.Millisecond, 4*time.Second), Kind: cluster.Clog,
-		Direction: pick(draw, "", cluster.DirectionIn, cluster.DirectionOut),
+		Direction: pick(draw, "", schedule.DirectionIn, schedule.DirectionOut),
 	})}
 }
 
@@ -93,8 +94,8 @@ func drawReplacedLeader(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster
 	group := 1 + draw.Below(uint64(s.Partitions))
 	paused := drawNs(draw, 500*time.Millisecond, 3*time.Second)
 	return []cluster.Fault{
-		{AtNs: at, ForNs: paused + drawNs(draw, 100*time.Millisecond, 3*time.Second), Kind: cluster.Partition, Role: cluster.RoleLeader, Group: group},
-		{AtNs: at, ForNs: paused, Kind: cluster.Pause, Role: cluster.RoleLeader, Group: group},
+		{AtNs: at, ForNs: paused + drawNs(draw, 100*time.Millisecond, 3*time.Second), Kind: cluster.Partition, Role: schedule.RoleLeader, Group: group},
+		{AtNs: at, ForNs: paused, Kind: cluster.Pause, Role: schedule.RoleLeader, Group: group},
 	}
 }
 
@@ -158,18 +159,18 @@ func drawRot(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 }
 
 func drawBadRead(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
-	return []cluster.Fault{drawTarget(s, draw, cluster.Fault{AtNs: at, Kind: cluster.BadRead, Area: pick(draw, drawArea(draw), drawArea(draw), drawArea(draw), cluster.AreaTail), Sectors: pick(draw, 1, 1, 8)})}
+	return []cluster.Fault{drawTarget(s, draw, cluster.Fault{AtNs: at, Kind: cluster.BadRead, Area: pick(draw, drawArea(draw), drawArea(draw), drawArea(draw), schedule.AreaTail), Sectors: pick(draw, 1, 1, 8)})}
 }
 
 func drawArea(draw *sim.Rand) string {
-	return pick(draw, cluster.AreaAny, cluster.AreaJournal, cluster.AreaSegment, cluster.AreaIndex, cluster.AreaCheckpoint)
+	return pick(draw, schedule.AreaAny, schedule.AreaJournal, schedule.AreaSegment, schedule.AreaIndex, schedule.AreaCheckpoint)
 }
 
 // drawLog draws the part of the disk in which a write is lost or goes to the wrong place. It never
 // draws the journal, because drawStrayedJournal returns the faults in which writes to the journal
 // are lost or misdirected.
 func drawLog(draw *sim.Rand) string {
-	return pick(draw, cluster.AreaSegment, cluster.AreaIndex, cluster.AreaCheckpoint)
+	return pick(draw, schedule.AreaSegment, schedule.AreaIndex, schedule.AreaCheckpoint)
 }
 
 func drawMisdirectedWrite(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
@@ -190,11 +191,11 @@ func drawLostEntry(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 // drawTransfer lets a leader transfer its leadership. In a third of the cases the message to the
 // new leader is delayed.
 func drawTransfer(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
-	transfer := cluster.Fault{AtNs: at, Kind: cluster.TransferLeader, Role: cluster.RoleISRFollower, Group: 1 + draw.Below(uint64(s.Partitions))}
+	transfer := cluster.Fault{AtNs: at, Kind: cluster.TransferLeader, Role: schedule.RoleISRFollower, Group: 1 + draw.Below(uint64(s.Partitions))}
 	if !draw.Chance(1, 3) {
 		return []cluster.Fault{transfer}
 	}
 	late := transfer // both faults strike the same node, because they have the same time and role
-	late.Kind, late.Direction, late.ForNs = cluster.Clog, cluster.DirectionIn, drawNs(draw, 50*time.Millisecond, 2*time.Second)
+	late.Kind, late.Direction, late.ForNs = cluster.Clog, schedule.DirectionIn, drawNs(draw, 50*time.Millisecond, 2*time.Second)
 	return []cluster.Fault{late, transfer}
 }

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -39,11 +40,11 @@ func drawMuteLeader(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fau
 	group := 1 + draw.Below(uint64(s.Partitions))
 	died := cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, 3*time.Second), Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Mode: "any",
-		Role: cluster.RoleLeader, Group: group, On: cluster.OnIO, DelayNs: drawNs(draw, 10*time.Millisecond, 800*time.Millisecond),
+		Role: schedule.RoleLeader, Group: group, On: schedule.OnIO, DelayNs: drawNs(draw, 10*time.Millisecond, 800*time.Millisecond),
 	}
 	mute := cluster.Fault{
-		AtNs: at, ForNs: died.DelayNs + drawNs(draw, 0, 2*time.Second), Kind: cluster.OneWay, Direction: cluster.DirectionOut,
-		Role: cluster.RoleLeader, Group: group,
+		AtNs: at, ForNs: died.DelayNs + drawNs(draw, 0, 2*time.Second), Kind: cluster.OneWay, Direction: schedule.DirectionOut,
+		Role: schedule.RoleLeader, Group: group,
 	}
 	return []cluster.Fault{mute, died}
 }
@@ -56,8 +57,8 @@ func drawDeafLeader(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fau
 	// So the fault should begin at least 9 s before the end of the load.
 	at = min(at, max(int64(2*time.Second), s.DurationNs-int64(9*time.Second)))
 	return []cluster.Fault{{
-		AtNs: at, ForNs: drawNs(draw, 6*time.Second, 12*time.Second), Kind: cluster.OneWay, Direction: cluster.DirectionIn,
-		Role: cluster.RoleLeader, Group: 1 + draw.Below(uint64(s.Partitions)),
+		AtNs: at, ForNs: drawNs(draw, 6*time.Second, 12*time.Second), Kind: cluster.OneWay, Direction: schedule.DirectionIn,
+		Role: schedule.RoleLeader, Group: 1 + draw.Below(uint64(s.Partitions)),
 	}}
 }
 
@@ -97,19 +98,19 @@ func forgetPromise(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 	restart := draw.Between(s.Engine.LeaseNs/4, s.Engine.LeaseNs*3/5)
 	apart := drawNs(draw, 300*time.Millisecond, 900*time.Millisecond)
 	faults := []cluster.Fault{
-		{Kind: cluster.Reset, Role: cluster.RoleLeader},
-		{Kind: cluster.ClientCut, Role: cluster.RoleLeader, ForNs: restart},
-		{Kind: cluster.Bridge, Role: cluster.RoleFollower, ForNs: apart, DelayNs: s.Network.BaseNs + s.Network.JitterNs},
-		{Kind: cluster.Partition, Role: cluster.RoleLeader, ForNs: apart, DelayNs: restart},
+		{Kind: cluster.Reset, Role: schedule.RoleLeader},
+		{Kind: cluster.ClientCut, Role: schedule.RoleLeader, ForNs: restart},
+		{Kind: cluster.Bridge, Role: schedule.RoleFollower, ForNs: apart, DelayNs: s.Network.BaseNs + s.Network.JitterNs},
+		{Kind: cluster.Partition, Role: schedule.RoleLeader, ForNs: apart, DelayNs: restart},
 		{
-			Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Mode: "any", Role: cluster.RoleFollower,
+			Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Mode: "any", Role: schedule.RoleFollower,
 			ForNs: drawNs(draw, time.Millisecond, 5*time.Millisecond), DelayNs: restart,
 		},
 	}
 	for i := range faults {
 		// All faults choose their targets at the same time, so those with the same role strike the
 		// same node.
-		faults[i].AtNs, faults[i].Group, faults[i].On = at, group, cluster.OnTime
+		faults[i].AtNs, faults[i].Group, faults[i].On = at, group, schedule.OnTime
 	}
 	return faults
 }
@@ -118,7 +119,7 @@ func forgetPromise(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 func drawFullDisks(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	return []cluster.Fault{{
 		AtNs: at, ForNs: drawNs(draw, time.Second, 6*time.Second), Kind: cluster.FullDisk,
-		Role:  pick(draw, cluster.RoleLeader, cluster.RoleLongestLog, cluster.RoleShortestLog),
+		Role:  pick(draw, schedule.RoleLeader, schedule.RoleLongestLog, schedule.RoleShortestLog),
 		Group: 1 + draw.Below(uint64(s.Partitions)), Count: s.Replication/2 + 1,
 	}}
 }
@@ -129,9 +130,9 @@ func drawFullDisks(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 func drawStruckSnapshot(_ *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	f := cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 20*time.Millisecond, 2*time.Second), Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.FullDisk),
-		Role: cluster.RoleAll, On: pick(draw, cluster.OnStageIO, cluster.OnInstallIO), Nth: int(draw.Between(1, 25)), Mode: "any",
+		Role: schedule.RoleAll, On: pick(draw, schedule.OnStageIO, schedule.OnInstallIO), Nth: int(draw.Between(1, 25)), Mode: "any",
 	}
-	if f.On == cluster.OnInstallIO {
+	if f.On == schedule.OnInstallIO {
 		f.Nth = 1 + f.Nth%6 // there are only a few operations before a snapshot is installed
 	}
 	return []cluster.Fault{f}
@@ -146,7 +147,7 @@ func drawSlowReads(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 	}
 	return []cluster.Fault{{
 		AtNs: at, ForNs: drawNs(draw, time.Second, 5*time.Second), Kind: cluster.SlowDisk, LatencyNs: drawNs(draw, 10*time.Millisecond, 100*time.Millisecond),
-		Role: cluster.RoleLeader, Group: 1 + draw.Below(uint64(s.Partitions)),
+		Role: schedule.RoleLeader, Group: 1 + draw.Below(uint64(s.Partitions)),
 	}}
 }
 
@@ -155,7 +156,7 @@ func drawSlowReads(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Faul
 func drawStrayedJournal(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	node := []uint64{1 + draw.Below(uint64(s.Nodes))}
 	return []cluster.Fault{
-		{AtNs: at, Kind: pick(draw, cluster.LostWrite, cluster.LostWrite, cluster.MisdirectedWrite), Nodes: node, Area: cluster.AreaJournal, Shift: pick(draw, int64(1), 8)},
+		{AtNs: at, Kind: pick(draw, cluster.LostWrite, cluster.LostWrite, cluster.MisdirectedWrite), Nodes: node, Area: schedule.AreaJournal, Shift: pick(draw, int64(1), 8)},
 		{AtNs: at + drawNs(draw, 0, 300*time.Millisecond), ForNs: drawNs(draw, 50*time.Millisecond, time.Second), Kind: cluster.Crash, Nodes: node},
 	}
 }

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -27,7 +28,7 @@ func followerReads() Scenario {
 			s.Faults = drawFaults(&s, append(compactionFaults(draw), family{name: "pause", onPPM: 300_000, draw: drawPause}), seed)
 			s.Faults = append(s.Faults, cluster.Fault{
 				AtNs: drawNs(draw, 2*time.Second, 8*time.Second), ForNs: int64(8 * time.Second),
-				Kind: pick(draw, cluster.Partition, cluster.StallDisk), Role: cluster.RoleFollower,
+				Kind: pick(draw, cluster.Partition, cluster.StallDisk), Role: schedule.RoleFollower,
 			})
 			scrubIfDamaged(&s)
 			return s

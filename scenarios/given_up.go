@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -22,7 +24,7 @@ func givenUp() Scenario {
 		Schedule: func(seed uint64) cluster.Schedule {
 			draw := sim.NewRand(seed, name, 0)
 			s := cluster.Defaults(seed)
-			s.Scenario, s.Managed, s.Joiners, s.Heal = name, true, 1, cluster.HealAll
+			s.Scenario, s.Managed, s.Joiners, s.Heal = name, true, 1, schedule.HealAll
 			s.Nodes, s.Partitions, s.Replication, s.MinISR = 3, 4, 3, pick(draw, 1, 2)
 			s.DurationNs, s.HealNs = int64(35*time.Second), int64(20*time.Second)
 			s.Workload.ProducesPerMinute = 600
@@ -47,13 +49,13 @@ const handOverLimit = int64(3 * time.Second)
 
 // leadsNothing adds a violation if a removed node still leads a partition after handOverLimit.
 func (v *verdict) leadsNothing(r *cluster.Result) {
-	removal, done := first(r, 0, func(m cluster.Mark) bool { return m.Kind == cluster.MarkFault })
+	removal, done := first(r, 0, func(m timeline.Mark) bool { return m.Kind == timeline.MarkFault })
 	if !done {
 		return // no node was removed, which checkReached reports
 	}
-	leaders := map[uint64]cluster.Mark{}
+	leaders := map[uint64]timeline.Mark{}
 	limit := removal.AtNs + handOverLimit
-	for _, m := range marks(r, cluster.MarkLeader) {
+	for _, m := range marks(r, timeline.MarkLeader) {
 		if m.AtNs <= limit {
 			leaders[m.Group] = m
 		} else if m.Node == removal.Nodes[0] {

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -17,7 +18,7 @@ func growingCluster() Scenario {
 		Schedule: func(seed uint64) cluster.Schedule {
 			s := cluster.Defaults(seed)
 			draw := sim.NewRand(seed, name, 0)
-			s.Scenario, s.Managed, s.Heal, s.DurationNs = name, true, cluster.HealAll, int64(20*time.Second)
+			s.Scenario, s.Managed, s.Heal, s.DurationNs = name, true, schedule.HealAll, int64(20*time.Second)
 			s.Nodes, s.Joiners = pick(draw, 1, 1, 2), pick(draw, 2, 2, 3)
 			s.Replication, s.MinISR = s.Nodes, 1
 			s.Workload.Clients, s.Workload.ProducesPerMinute = 2, 600

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -29,11 +31,11 @@ func hastyChanges() Scenario {
 		Schedule: func(seed uint64) cluster.Schedule {
 			draw := sim.NewRand(seed, name, 0)
 			s := cluster.Defaults(seed)
-			s.Scenario, s.Managed, s.Heal = name, true, cluster.HealAll
+			s.Scenario, s.Managed, s.Heal = name, true, schedule.HealAll
 			s.Nodes, s.Partitions, s.Replication, s.MinISR = 5, 1, 3, 1
 			s.DurationNs, s.HealNs = int64(14*time.Second), int64(10*time.Second)
-			s.Network = cluster.Network{BaseNs: drawNs(draw, 2*time.Millisecond, 4*time.Millisecond)}
-			s.Disk = cluster.Disk{WriteNs: int64(20 * time.Microsecond), SyncNs: int64(time.Millisecond)}
+			s.Network = schedule.Network{BaseNs: drawNs(draw, 2*time.Millisecond, 4*time.Millisecond)}
+			s.Disk = schedule.Disk{WriteNs: int64(20 * time.Microsecond), SyncNs: int64(time.Millisecond)}
 			s.Workload.Clients, s.Workload.ProducesPerMinute, s.Workload.FetchesPerMinute = 10, 1200, 60
 			s.Faults = []cluster.Fault{{AtNs: int64(8 * time.Second), ForNs: int64(time.Minute), Kind: cluster.Reassign, Nodes: []uint64{1, 2, 3, 4, 5}}}
 			if draw.Chance(1, 2) {
@@ -53,8 +55,8 @@ func hastyChanges() Scenario {
 func checkPromotionWaits(name string, r *cluster.Result) []checker.Violation {
 	const partition = 2 // its group
 	v := verdict{scenario: name}
-	faults := marks(r, cluster.MarkFault) // the reassignment is the first
-	for _, m := range marks(r, cluster.MarkISR) {
+	faults := marks(r, timeline.MarkFault) // the reassignment is the first
+	for _, m := range marks(r, timeline.MarkISR) {
 		if len(faults) > 1 && m.Group == partition && len(m.Nodes) > 3 && m.AtNs < faults[1].AtNs {
 			v.fail(m.AtNs, "a new replica was promoted before the disks stalled; the scenario's faults must begin earlier")
 		}
@@ -72,7 +74,7 @@ func afterReassign(after, lasts time.Duration, kind string, nodes ...uint64) clu
 // oneHastyLeader returns the faults for the case in which node 1 remains the leader.
 func oneHastyLeader(draw *sim.Rand) []cluster.Fault {
 	unheard := afterReassign(1950*time.Millisecond, 3*time.Second, cluster.OneWay, 2, 3)
-	unheard.Direction = cluster.DirectionIn
+	unheard.Direction = schedule.DirectionIn
 	return []cluster.Fault{
 		afterReassign(400*time.Millisecond, 1600*time.Millisecond, cluster.StallDisk, 2, 3),
 		afterReassign(750*time.Millisecond, 950*time.Millisecond, cluster.Pause, pick(draw, uint64(4), 5)),
@@ -85,9 +87,9 @@ func oneHastyLeader(draw *sim.Rand) []cluster.Fault {
 // stall again as soon as node 2 has its votes, so it cannot commit anything.
 func twoHastyLeaders(draw *sim.Rand) []cluster.Fault {
 	elected := afterReassign(851*time.Millisecond, 950*time.Millisecond, cluster.StallDisk, 2, 3)
-	elected.On, elected.Nth = cluster.OnSync, int(draw.Between(4, 5))
+	elected.On, elected.Nth = schedule.OnSync, int(draw.Between(4, 5))
 	unheard := afterReassign(1700*time.Millisecond, 3*time.Second, cluster.OneWay, 1, 3)
-	unheard.Direction = cluster.DirectionIn
+	unheard.Direction = schedule.DirectionIn
 	return []cluster.Fault{
 		afterReassign(400*time.Millisecond, 450*time.Millisecond, cluster.StallDisk, 2, 3),
 		afterReassign(750*time.Millisecond, 950*time.Millisecond, cluster.Pause, pick(draw, uint64(4), 5)),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/client"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -25,8 +26,8 @@ func (v *verdict) fail(atNs int64, format string, args ...any) {
 }
 
 // marks returns the events of one kind from the timeline of a run. Such an event is called a mark.
-func marks(r *cluster.Result, kind cluster.MarkKind) []cluster.Mark {
-	var out []cluster.Mark
+func marks(r *cluster.Result, kind timeline.MarkKind) []timeline.Mark {
+	var out []timeline.Mark
 	for _, m := range r.Timeline {
 		if m.Kind == kind {
 			out = append(out, m)
@@ -37,13 +38,13 @@ func marks(r *cluster.Result, kind cluster.MarkKind) []cluster.Mark {
 
 // first returns the first event of the timeline at or after fromNs for which cond is true. It
 // reports false if there is none.
-func first(r *cluster.Result, fromNs int64, cond func(cluster.Mark) bool) (cluster.Mark, bool) {
+func first(r *cluster.Result, fromNs int64, cond func(timeline.Mark) bool) (timeline.Mark, bool) {
 	for _, m := range r.Timeline {
 		if m.AtNs >= fromNs && cond(m) {
 			return m, true
 		}
 	}
-	return cluster.Mark{}, false
+	return timeline.Mark{}, false
 }
 
 // boundSamples checks measured times, which are in nanoseconds. It adds a violation if there are
@@ -78,7 +79,7 @@ func allowPrompt(s *cluster.Schedule) {
 // may wait two of their pauses longer than the slowest of these: one may have begun just before the election ended,
 // and the attempt after it may go to the dead node.
 func (v *verdict) prompt(r *cluster.Result) {
-	if leaders := marks(r, cluster.MarkLeader); len(leaders) > 0 && leaders[0].AtNs > promptLimit {
+	if leaders := marks(r, timeline.MarkLeader); len(leaders) > 0 && leaders[0].AtNs > promptLimit {
 		v.fail(leaders[0].AtNs, "the first leader was elected %v after the start, more than %v", time.Duration(leaders[0].AtNs), time.Duration(promptLimit))
 	}
 	var slowest time.Duration
@@ -101,7 +102,7 @@ func (v *verdict) prompt(r *cluster.Result) {
 // converged adds a violation unless the cluster recovered after all faults were healed: each group
 // must have a leader, and its replicas must agree.
 func (v *verdict) converged(r *cluster.Result) {
-	if len(marks(r, cluster.MarkConverged)) == 0 {
+	if len(marks(r, timeline.MarkConverged)) == 0 {
 		v.fail(0, "the cluster did not come to rest")
 	}
 }

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -35,7 +36,7 @@ func killRestartAck() Scenario {
 func pageCacheTrap(draw *sim.Rand, at time.Duration, node uint64, syncNs int64) []cluster.Fault {
 	kill := cluster.Fault{
 		AtNs: int64(at), ForNs: draw.Between(int64(10*time.Millisecond), int64(300*time.Millisecond)),
-		Kind: cluster.Crash, Nodes: []uint64{node}, On: cluster.OnWrite, DelayNs: draw.Between(syncNs/20, syncNs),
+		Kind: cluster.Crash, Nodes: []uint64{node}, On: schedule.OnWrite, DelayNs: draw.Between(syncNs/20, syncNs),
 	}
 	power := cluster.Fault{
 		AtNs:  kill.AtNs + kill.ForNs + draw.Between(int64(100*time.Millisecond), int64(1500*time.Millisecond)),

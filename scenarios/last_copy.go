@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -20,7 +21,7 @@ func lastCopy() Scenario {
 		Schedule: func(seed uint64) cluster.Schedule {
 			draw := sim.NewRand(seed, name, 0)
 			s := cluster.Defaults(seed)
-			s.Scenario, s.Managed, s.Joiners, s.Heal = name, true, 2, cluster.HealAll
+			s.Scenario, s.Managed, s.Joiners, s.Heal = name, true, 2, schedule.HealAll
 			s.Nodes, s.Partitions, s.Replication, s.MinISR = 3, 1+draw.Pick(3), 3, 3
 			s.DurationNs, s.HealNs = int64(40*time.Second), int64(30*time.Second)
 			// Many records are in progress when the nodes are lost. So the last copy contains

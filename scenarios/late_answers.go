@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -19,7 +20,7 @@ func lateAnswers() Scenario {
 			s := cluster.Defaults(seed)
 			s.Scenario = "late-answers"
 			s.DurationNs = int64(28 * time.Second)
-			s.Workload = cluster.WorkloadSpec{
+			s.Workload = schedule.WorkloadSpec{
 				Clients: 60, ProducesPerMinute: 480, ListsPerMinute: 1800, ValueBytes: 32,
 				AttemptTimeoutNs: int64(800 * time.Millisecond), DeadlineNs: int64(5 * time.Second),
 			}
@@ -27,9 +28,9 @@ func lateAnswers() Scenario {
 			for at := 3 * time.Second; at < 24*time.Second; at += draw.Duration(4*time.Second, 5*time.Second) {
 				late := int64(draw.Duration(1200*time.Millisecond, 1500*time.Millisecond))
 				s.Faults = append(s.Faults,
-					cluster.Fault{AtNs: int64(at - time.Second), ForNs: int64(3 * time.Second), Kind: cluster.Drift, DriftPPM: -500_000, Role: cluster.RoleLeader},
-					cluster.Fault{AtNs: int64(at), ForNs: late, Kind: cluster.Clog, Direction: cluster.DirectionIn, Role: cluster.RoleLeader},
-					cluster.Fault{AtNs: int64(at + 150*time.Millisecond), ForNs: late, Kind: cluster.OneWay, Direction: cluster.DirectionOut, Role: cluster.RoleLeader},
+					cluster.Fault{AtNs: int64(at - time.Second), ForNs: int64(3 * time.Second), Kind: cluster.Drift, DriftPPM: -500_000, Role: schedule.RoleLeader},
+					cluster.Fault{AtNs: int64(at), ForNs: late, Kind: cluster.Clog, Direction: schedule.DirectionIn, Role: schedule.RoleLeader},
+					cluster.Fault{AtNs: int64(at + 150*time.Millisecond), ForNs: late, Kind: cluster.OneWay, Direction: schedule.DirectionOut, Role: schedule.RoleLeader},
 				)
 			}
 			return s

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -25,7 +27,7 @@ func leaderElection() Scenario {
 			at := time.Duration(0)
 			for range 4 {
 				at += draw.Duration(5*time.Second, 7*time.Second)
-				f := cluster.Fault{AtNs: int64(at), ForNs: draw.Between(int64(2*time.Second), int64(4*time.Second)), Role: cluster.RoleLeader}
+				f := cluster.Fault{AtNs: int64(at), ForNs: draw.Between(int64(2*time.Second), int64(4*time.Second)), Role: schedule.RoleLeader}
 				f.Kind = []string{cluster.Crash, cluster.PowerLoss, cluster.Crash}[draw.Pick(3)]
 				s.Faults = append(s.Faults, f)
 			}
@@ -33,12 +35,12 @@ func leaderElection() Scenario {
 		},
 		Check: func(r *cluster.Result) []checker.Violation {
 			v := verdict{scenario: "leader-election"}
-			kills := marks(r, cluster.MarkFault)
+			kills := marks(r, timeline.MarkFault)
 			if len(kills) == 0 {
 				v.fail(0, "no leader was killed")
 			}
 			for _, kill := range kills {
-				next, elected := first(r, kill.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkLeader })
+				next, elected := first(r, kill.AtNs, func(m timeline.Mark) bool { return m.Kind == timeline.MarkLeader })
 				switch {
 				case !elected:
 					v.fail(kill.AtNs, "no leader was elected after node %d was killed", kill.Nodes[0])

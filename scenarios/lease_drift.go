@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -48,7 +49,7 @@ func driftSchedule(name string, seed uint64, allowedPPM int64) cluster.Schedule 
 	s.DurationNs = int64(16 * time.Second)
 	s.Clock.DriftPPM = 0
 	s.Engine.LeaseNs, s.Engine.LeaseDriftPPM = int64(100*time.Millisecond), allowedPPM
-	s.Workload = cluster.WorkloadSpec{
+	s.Workload = schedule.WorkloadSpec{
 		Clients: 20, ProducesPerMinute: 12_000, ListsPerMinute: 12_000, ValueBytes: 32,
 		AttemptTimeoutNs: int64(20 * time.Millisecond), DeadlineNs: int64(5 * time.Second),
 	}
@@ -56,12 +57,12 @@ func driftSchedule(name string, seed uint64, allowedPPM int64) cluster.Schedule 
 	for at := 2 * time.Second; at < 13*time.Second; at += draw.Duration(2500*time.Millisecond, 3500*time.Millisecond) {
 		drift := cluster.Fault{AtNs: int64(at), ForNs: int64(1500 * time.Millisecond), Kind: cluster.Drift}
 		slow, fast := drift, drift
-		slow.Role, slow.DriftPPM = cluster.RoleLeader, -worstDriftPPM
-		fast.Role, fast.Count, fast.DriftPPM = cluster.RoleFollower, 2, worstDriftPPM
+		slow.Role, slow.DriftPPM = schedule.RoleLeader, -worstDriftPPM
+		fast.Role, fast.Count, fast.DriftPPM = schedule.RoleFollower, 2, worstDriftPPM
 		closed := int64(at + draw.Duration(900*time.Millisecond, time.Second))
 		s.Faults = append(s.Faults, slow, fast,
-			cluster.Fault{AtNs: closed, Kind: cluster.Reset, Role: cluster.RoleLeader},
-			cluster.Fault{AtNs: closed + int64(time.Millisecond), ForNs: int64(500 * time.Millisecond), Kind: cluster.Partition, Role: cluster.RoleLeader},
+			cluster.Fault{AtNs: closed, Kind: cluster.Reset, Role: schedule.RoleLeader},
+			cluster.Fault{AtNs: closed + int64(time.Millisecond), ForNs: int64(500 * time.Millisecond), Kind: cluster.Partition, Role: schedule.RoleLeader},
 		)
 	}
 	return s

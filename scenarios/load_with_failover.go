@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -28,14 +30,14 @@ func loadWithFailover() Scenario {
 				at += draw.Duration(4*time.Second, 7*time.Second)
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: int64(at), ForNs: draw.Between(int64(time.Second), int64(3*time.Second)),
-					Kind: []string{cluster.Crash, cluster.PowerLoss}[draw.Pick(2)], Role: cluster.RoleLeader,
+					Kind: []string{cluster.Crash, cluster.PowerLoss}[draw.Pick(2)], Role: schedule.RoleLeader,
 				})
 			}
 			return s
 		},
 		Check: func(r *cluster.Result) []checker.Violation {
 			v := verdict{scenario: "load-with-failover"}
-			kills := len(marks(r, cluster.MarkFault))
+			kills := len(marks(r, timeline.MarkFault))
 			if kills == 0 {
 				v.fail(0, "no leader was killed")
 			}

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -21,10 +22,10 @@ func lonelyCandidate() Scenario {
 			s.DurationNs = int64(15 * time.Second)
 			draw := sim.NewRand(seed, "lonely-candidate", 0)
 			for _, at := range []time.Duration{4 * time.Second, 8 * time.Second, 13 * time.Second} {
-				told := cluster.Fault{AtNs: int64(at + draw.Duration(0, time.Second)), Kind: cluster.TransferLeader, Role: cluster.RoleISRFollower}
+				told := cluster.Fault{AtNs: int64(at + draw.Duration(0, time.Second)), Kind: cluster.TransferLeader, Role: schedule.RoleISRFollower}
 				// Both faults strike the same node, because they have the same time and role.
 				unheard := told
-				unheard.Kind, unheard.Direction, unheard.ForNs = cluster.OneWay, cluster.DirectionOut, drawNs(draw, 100*time.Millisecond, 450*time.Millisecond)
+				unheard.Kind, unheard.Direction, unheard.ForNs = cluster.OneWay, schedule.DirectionOut, drawNs(draw, 100*time.Millisecond, 450*time.Millisecond)
 				s.Faults = append(s.Faults, unheard, told)
 			}
 			return s

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -30,7 +31,7 @@ func managed() Scenario {
 // node. Without the healing it could wait forever, although there is no bug.
 func manage(s *cluster.Schedule, seed uint64) {
 	draw := sim.NewRand(seed, "managed.topology", 0)
-	s.Managed, s.Unreplicated, s.Heal = true, 0, cluster.HealAll
+	s.Managed, s.Unreplicated, s.Heal = true, 0, schedule.HealAll
 	s.Joiners = pick(draw, 1, 1, 2)
 	if s.Nodes == 5 {
 		s.Joiners = pick(draw, 0, 1)

@@ -125,7 +125,7 @@ func drawAll(name string, seed uint64) cluster.Schedule {
 		s.Clock.DriftPPM = pick(draw, int64(5_000), 50_000, 100_000)
 	}
 	if sim.NewRand(seed, "mixed.heal", 0).Chance(3, 5) {
-		s.Heal = cluster.HealQuorum
+		s.Heal = schedule.HealQuorum
 	}
 	if sim.NewRand(seed, "mixed.unreplicated", 0).Chance(1, 4) {
 		s.Unreplicated = 1
@@ -196,7 +196,7 @@ func drawDuration(draw *sim.Rand) int64 {
 
 // drawNetwork draws the properties of the network. Some networks lose, duplicate, reorder or
 // corrupt a few messages.
-func drawNetwork(n *cluster.Network, draw *sim.Rand) {
+func drawNetwork(n *schedule.Network, draw *sim.Rand) {
 	n.BaseNs = int64(pick(draw, 50*time.Microsecond, 200*time.Microsecond, time.Millisecond, 3*time.Millisecond))
 	n.JitterNs = draw.Between(0, 2*n.BaseNs)
 	n.TailNs = int64(pick(draw, time.Millisecond, 5*time.Millisecond))
@@ -212,7 +212,7 @@ func drawNetwork(n *cluster.Network, draw *sim.Rand) {
 	}
 }
 
-func drawDisk(d *cluster.Disk, draw *sim.Rand) {
+func drawDisk(d *schedule.Disk, draw *sim.Rand) {
 	d.WriteNs = int64(pick(draw, 10*time.Microsecond, 50*time.Microsecond, 200*time.Microsecond))
 	d.SyncNs = int64(pick(draw, 150*time.Microsecond, 500*time.Microsecond, 2*time.Millisecond, 8*time.Millisecond))
 	d.JitterNs = draw.Between(0, d.SyncNs)
@@ -222,7 +222,7 @@ func drawDisk(d *cluster.Disk, draw *sim.Rand) {
 
 // drawEngine draws small sizes for files and checkpoints. A few seconds of light load are then enough to
 // begin new files, recycle old ones and write checkpoints.
-func drawEngine(e *cluster.Engine, draw *sim.Rand) {
+func drawEngine(e *schedule.Engine, draw *sim.Rand) {
 	e.MaxBatchBytes = 16 << 10
 	e.JournalFileBytes = pick(draw, int64(64<<10), 128<<10, 256<<10)
 	e.JournalSpares = pick(draw, 1, 2)
@@ -246,7 +246,7 @@ func drawEngine(e *cluster.Engine, draw *sim.Rand) {
 	e.RestartNs = draw.Between(int64(100*time.Millisecond), int64(2*time.Second))
 }
 
-func drawWorkload(w *cluster.WorkloadSpec, draw *sim.Rand) {
+func drawWorkload(w *schedule.WorkloadSpec, draw *sim.Rand) {
 	w.Clients = pick(draw, 3, 6, 10)
 	w.ProducesPerMinute = pick(draw, int64(300), 600, 1200)
 	w.FetchesPerMinute = pick(draw, int64(120), 240, 600)
@@ -261,7 +261,7 @@ func drawWorkload(w *cluster.WorkloadSpec, draw *sim.Rand) {
 }
 
 // drawLeases draws whether leaders have leases, and how much clock drift the leases tolerate.
-func drawLeases(e *cluster.Engine, draw *sim.Rand) {
+func drawLeases(e *schedule.Engine, draw *sim.Rand) {
 	if draw.Chance(4, 5) {
 		e.LeaseNs = int64(pick(draw, 20*time.Millisecond, 50*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond))
 	}
@@ -270,21 +270,21 @@ func drawLeases(e *cluster.Engine, draw *sim.Rand) {
 
 // drawIdle draws how soon idle groups quiesce, and how soon a leader with a stalled disk transfers
 // its leadership.
-func drawIdle(e *cluster.Engine, draw *sim.Rand) {
+func drawIdle(e *schedule.Engine, draw *sim.Rand) {
 	e.IdleNs = int64(pick(draw, 0, 100*time.Millisecond, 100*time.Millisecond, 400*time.Millisecond, time.Second))
 	e.StallNs = int64(pick(draw, 0, 100*time.Millisecond, 500*time.Millisecond, time.Second))
 	e.IdleCrowd = pick(draw, 0, 1, 3)
 }
 
 // drawProducers makes none, half or all of the clients idempotent producers.
-func drawProducers(w *cluster.WorkloadSpec, draw *sim.Rand) {
+func drawProducers(w *schedule.WorkloadSpec, draw *sim.Rand) {
 	w.Producers = pick(draw, 0, w.Clients/2, w.Clients, w.Clients)
 	w.InFlight = pick(draw, 1, 3, 5)
 }
 
 // drawKafkaClients draws how many clients use Kafka's protocol. In a third of the seeds, half or
 // all of the clients use it. In the other seeds, none does.
-func drawKafkaClients(w *cluster.WorkloadSpec, draw *sim.Rand) {
+func drawKafkaClients(w *schedule.WorkloadSpec, draw *sim.Rand) {
 	if draw.Chance(1, 3) {
 		w.KafkaClients = pick(draw, (w.Clients+1)/2, w.Clients)
 	}

@@ -58,10 +58,10 @@ func aimSizeLimits(s *cluster.Schedule) {
 		return
 	}
 	if f := firstFault(s, func(f cluster.Fault) bool { return f.Kind == cluster.FrameLimit }); f != nil {
-		f.AtNs, f.ForNs, f.Role, f.Group, f.Nodes = early, max(f.ForNs, s.DurationNs/3), cluster.RoleFollower, 1, nil
+		f.AtNs, f.ForNs, f.Role, f.Group, f.Nodes = early, max(f.ForNs, s.DurationNs/3), schedule.RoleFollower, 1, nil
 	}
 	if f := firstFault(s, func(f cluster.Fault) bool { return f.Kind == cluster.BatchLimit && f.Bytes > 0 }); f != nil {
-		f.AtNs, f.ForNs, f.Role, f.Group, f.Nodes = early, int64(50*time.Millisecond), cluster.RoleFollower, 1, nil
+		f.AtNs, f.ForNs, f.Role, f.Group, f.Nodes = early, int64(50*time.Millisecond), schedule.RoleFollower, 1, nil
 	}
 }
 
@@ -92,7 +92,7 @@ func aimDamage(s *cluster.Schedule, draw *sim.Rand) {
 	e.SegmentBytes = min(e.SegmentBytes, max(1<<10, 4*int64(s.Workload.ValueBytes))) // the scrub reads only finished segments
 	// The atlas decides on which nodes there is rot. In a managed cluster it allows only one, so the rot comes after the first
 	// damage, unless that is so late that the run may use up its events before.
-	rot := cluster.Fault{AtNs: min(first.AtNs, int64(10*time.Second)), Kind: cluster.Rot, Area: cluster.AreaSegment, Sectors: 1, Role: cluster.RoleAll}
+	rot := cluster.Fault{AtNs: min(first.AtNs, int64(10*time.Second)), Kind: cluster.Rot, Area: schedule.AreaSegment, Sectors: 1, Role: schedule.RoleAll}
 	if rot.AtNs < first.AtNs && len(first.Nodes) > 0 {
 		rot.Role, rot.Nodes = "", first.Nodes
 	}
@@ -102,7 +102,7 @@ func aimDamage(s *cluster.Schedule, draw *sim.Rand) {
 		}
 	}
 	for _, left := range []time.Duration{time.Second, time.Millisecond} { // by then, most replicas that were replaced have segments again
-		rot.AtNs, rot.Role, rot.Nodes = s.DurationNs-int64(left), cluster.RoleAll, nil
+		rot.AtNs, rot.Role, rot.Nodes = s.DurationNs-int64(left), schedule.RoleAll, nil
 		s.Faults = append(s.Faults, rot)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -22,7 +23,7 @@ func drawAmbushes(s *cluster.Schedule, draw *sim.Rand) {
 	planned, every := len(s.Faults), max(draw.Duration(time.Second, 4*time.Second), time.Duration(s.DurationNs/40))
 	for at := drawNs(draw, 0, every); at < s.DurationNs-int64(2*time.Second); at += drawNs(draw, 0, 2*every) {
 		f := cluster.Fault{
-			AtNs: at, Kind: pick(draw, kinds...), On: cluster.OnRare, Nth: 1 + draw.Pick(3), Role: cluster.RoleLeader,
+			AtNs: at, Kind: pick(draw, kinds...), On: schedule.OnRare, Nth: 1 + draw.Pick(3), Role: schedule.RoleLeader,
 			ForNs: drawNs(draw, 50*time.Millisecond, 1500*time.Millisecond), DelayNs: pick(draw, 0, 0, drawNs(draw, 0, 5*time.Millisecond)),
 			Group: 1 + draw.Below(uint64(s.Partitions+s.Unreplicated)),
 		}
@@ -33,7 +34,7 @@ func drawAmbushes(s *cluster.Schedule, draw *sim.Rand) {
 			f.Group = uint64(s.Partitions) + 1 // the controller
 		}
 		if f.Kind == cluster.OneWay {
-			f.Direction = pick(draw, cluster.DirectionIn, cluster.DirectionOut)
+			f.Direction = pick(draw, schedule.DirectionIn, schedule.DirectionOut)
 		}
 		if planned > 0 && draw.Chance(1, 3) {
 			follow(&f, &s.Faults[draw.Pick(planned)], draw)
@@ -58,6 +59,6 @@ func follow(f, other *cluster.Fault, draw *sim.Rand) {
 	}
 	if draw.Chance(1, 2) {
 		f.Kind, f.Direction, f.DelayNs = pick(draw, cluster.PowerLoss, cluster.PowerLoss, cluster.FullDisk), "", 0
-		f.On, f.Nth = cluster.OnIO, 1+draw.Pick(1<<draw.Pick(7))
+		f.On, f.Nth = schedule.OnIO, 1+draw.Pick(1<<draw.Pick(7))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -34,7 +35,7 @@ func barelyRoom(draw *sim.Rand, at int64, nodes []uint64) cluster.Fault {
 func drawTightDisks(s *cluster.Schedule, draw *sim.Rand) {
 	for i := range s.Faults {
 		f := &s.Faults[i]
-		if f.Kind == cluster.FullDisk && f.Bytes == 0 && f.Role != cluster.RoleAll && draw.Chance(1, 3) {
+		if f.Kind == cluster.FullDisk && f.Bytes == 0 && f.Role != schedule.RoleAll && draw.Chance(1, 3) {
 			f.Bytes = barelyRoom(draw, f.AtNs, nil).Bytes
 			f.Left = true
 		}
@@ -53,7 +54,7 @@ func drawRaisedMinISR(s *cluster.Schedule, draw *sim.Rand) {
 	s.Faults = append(s.Faults,
 		cluster.Fault{AtNs: at, ForNs: lasts, Kind: cluster.AlterTopic, Count: s.Replication},
 		cluster.Fault{
-			AtNs: at, ForNs: lasts, Kind: cluster.Stop, Role: cluster.RoleISRFollower, Group: anyPartition(s, draw),
+			AtNs: at, ForNs: lasts, Kind: cluster.Stop, Role: schedule.RoleISRFollower, Group: anyPartition(s, draw),
 		})
 	slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return cmp.Compare(a.AtNs, b.AtNs) })
 }

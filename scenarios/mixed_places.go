@@ -57,7 +57,7 @@ func drawAtPlaces(s *cluster.Schedule, draw *sim.Rand) {
 func drawSlowPlaces(s *cluster.Schedule, draw *sim.Rand) {
 	for at := draw.Between(0, s.DurationNs/4); at < s.DurationNs; {
 		f := cluster.Fault{
-			AtNs: at, ForNs: draw.Between(s.DurationNs/8, s.DurationNs/3), Kind: cluster.SlowDisk, Role: cluster.RoleAll,
+			AtNs: at, ForNs: draw.Between(s.DurationNs/8, s.DurationNs/3), Kind: cluster.SlowDisk, Role: schedule.RoleAll,
 			SlowPPM: pick(draw, uint64(100_000), 250_000), LatencyNs: drawNs(draw, 5*time.Millisecond, 200*time.Millisecond),
 		}
 		if draw.Chance(1, 3) {

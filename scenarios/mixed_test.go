@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -34,10 +35,10 @@ func TestRareLoadsAndFaultsOfMixed(t *testing.T) {
 		"one remembered producer": {func(s *cluster.Schedule) bool { return s.Engine.MaxProducers == 1 }, "client/producer-forgotten"},
 		"producers expire":        {func(s *cluster.Schedule) bool { return s.Engine.ProducerExpiryNs > 0 }, ""},
 		"fetches from the start":  {func(s *cluster.Schedule) bool { return s.Workload.FromStartPPM > 0 }, ""},
-		"strayed journal write":   {has(func(f *cluster.Fault) bool { return f.Area == cluster.AreaJournal && f.Kind == cluster.LostWrite }), ""},
+		"strayed journal write":   {has(func(f *cluster.Fault) bool { return f.Area == schedule.AreaJournal && f.Kind == cluster.LostWrite }), ""},
 		"most disks full":         {mostFull, "disk/most-full"},
-		"struck fetch":            {has(func(f *cluster.Fault) bool { return f.On == cluster.OnStageIO }), ""},
-		"struck installation":     {has(func(f *cluster.Fault) bool { return f.On == cluster.OnInstallIO }), ""},
+		"struck fetch":            {has(func(f *cluster.Fault) bool { return f.On == schedule.OnStageIO }), ""},
+		"struck installation":     {has(func(f *cluster.Fault) bool { return f.On == schedule.OnInstallIO }), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			sc := mixed()

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -29,7 +31,7 @@ func networkPartition() Scenario {
 				length := draw.Duration(6*time.Second, 9*time.Second)
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: int64(at), ForNs: int64(length), Kind: cluster.Partition,
-					Role: cluster.RoleLeader, Count: 1 + draw.Pick(s.Nodes/2),
+					Role: schedule.RoleLeader, Count: 1 + draw.Pick(s.Nodes/2),
 				})
 				at += length
 			}
@@ -41,13 +43,13 @@ func networkPartition() Scenario {
 
 func checkPartition(r *cluster.Result) []checker.Violation {
 	v := verdict{scenario: "network-partition"}
-	cuts := marks(r, cluster.MarkFault)
+	cuts := marks(r, timeline.MarkFault)
 	if len(cuts) == 0 {
 		v.fail(0, "nothing was cut off")
 	}
 	for _, cut := range cuts {
-		healed, _ := first(r, cut.AtNs, func(m cluster.Mark) bool {
-			return m.Kind == cluster.MarkOver || m.Kind == cluster.MarkHealed
+		healed, _ := first(r, cut.AtNs, func(m timeline.Mark) bool {
+			return m.Kind == timeline.MarkOver || m.Kind == timeline.MarkHealed
 		})
 		majority := 0
 		for i := range r.History.Ops {

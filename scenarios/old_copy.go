@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -54,7 +55,7 @@ func drawOldCopy(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault 
 	// Only that node and the copy are left.
 	maybe(cluster.Fault{AtNs: back, ForNs: drawNs(draw, 2*time.Second, 5*time.Second), Kind: cluster.Crash, Nodes: others})
 	// The copy is heard for a while before it can be told.
-	maybe(cluster.Fault{AtNs: back, ForNs: drawNs(draw, 100*time.Millisecond, 3*time.Second), Kind: cluster.OneWay, Direction: cluster.DirectionIn, Nodes: target})
+	maybe(cluster.Fault{AtNs: back, ForNs: drawNs(draw, 100*time.Millisecond, 3*time.Second), Kind: cluster.OneWay, Direction: schedule.DirectionIn, Nodes: target})
 	if s.Managed { // the copy lacks whole replicas
 		maybe(cluster.Fault{AtNs: during(), ForNs: int64(time.Hour), Kind: cluster.CreateTopic, Count: 1})
 	}
@@ -71,7 +72,7 @@ func drawHearsay(s *cluster.Schedule, draw *sim.Rand) []cluster.Fault {
 		{AtNs: at, ForNs: age, Kind: cluster.OldCopy, Nodes: target},
 		{AtNs: at + age*3/4, ForNs: age / 4, Kind: cluster.Crash, Nodes: stale},
 		{AtNs: at + age, ForNs: int64(5 * time.Second), Kind: cluster.Crash, Nodes: others},
-		{AtNs: at + age, ForNs: drawNs(draw, time.Second, 3*time.Second), Kind: cluster.OneWay, Direction: cluster.DirectionIn, Nodes: target},
+		{AtNs: at + age, ForNs: drawNs(draw, time.Second, 3*time.Second), Kind: cluster.OneWay, Direction: schedule.DirectionIn, Nodes: target},
 	}
 }
 

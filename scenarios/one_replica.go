@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -19,7 +20,7 @@ func oneReplica() Scenario {
 		About: "partitions with one replica move, get more replicas and lose them under load, while nodes die: nothing acknowledged is lost",
 		Schedule: func(seed uint64) cluster.Schedule {
 			s, draw := storageSchedule(name, seed)
-			s.Managed, s.Heal = true, cluster.HealAll
+			s.Managed, s.Heal = true, schedule.HealAll
 			s.Partitions, s.Replication, s.MinISR = pick(draw, 1, 2, 3), 1, 1
 			s.Engine.JournalFileBytes = pick(draw, int64(16<<10), 256<<10)
 			s.Engine.LogTailBytes = pick(draw, 512, 8<<10, 64<<10)
@@ -55,6 +56,6 @@ func killDuringWrite(draw *sim.Rand, at int64, node []uint64) cluster.Fault {
 	return cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 20*time.Millisecond, time.Second), Nodes: node,
 		Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Mode: pick(draw, "any", "all", "prefix", "subset", "torn"),
-		On: pick(draw, cluster.OnWrite, cluster.OnSync), Nth: int(draw.Between(1, 20)),
+		On: pick(draw, schedule.OnWrite, schedule.OnSync), Nth: int(draw.Between(1, 20)),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -49,13 +50,13 @@ func partKillRound(draw *sim.Rand, at time.Duration) []cluster.Fault {
 
 func checkPartKill(r *cluster.Result) []checker.Violation {
 	v := verdict{scenario: "part-kill"}
-	faults := marks(r, cluster.MarkFault)
+	faults := marks(r, timeline.MarkFault)
 	if len(faults) < 3 {
 		v.fail(0, "no node was cut off and no other killed")
 	}
 	for i := 0; i+2 < len(faults); i += 3 {
 		strike, away := faults[i+1], faults[i+2].Nodes[0]
-		next, elected := first(r, strike.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkLeader })
+		next, elected := first(r, strike.AtNs, func(m timeline.Mark) bool { return m.Kind == timeline.MarkLeader })
 		switch {
 		case !elected:
 			v.fail(strike.AtNs, "no leader was elected after the fault")

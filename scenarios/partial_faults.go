@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -54,7 +55,7 @@ func partialFaults() Scenario {
 func drawLastingFault(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	f := cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 12*time.Second, 18*time.Second),
-		Role: pick(draw, cluster.RoleLeader, cluster.RoleLeader, cluster.RoleFollower), Group: 1 + draw.Below(uint64(s.Partitions)),
+		Role: pick(draw, schedule.RoleLeader, schedule.RoleLeader, schedule.RoleFollower), Group: 1 + draw.Below(uint64(s.Partitions)),
 	}
 	if s.Managed && draw.Chance(1, 4) {
 		f.Group = uint64(s.Partitions) + 1
@@ -64,11 +65,11 @@ func drawLastingFault(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.F
 		f.Kind = cluster.Partition
 	case 2, 3: // of three nodes, the other two lose their link
 		f.Kind = cluster.Bridge
-		f.Role = pick(draw, cluster.RoleFollower, cluster.RoleFollower, cluster.RoleLeader)
+		f.Role = pick(draw, schedule.RoleFollower, schedule.RoleFollower, schedule.RoleLeader)
 		f.ForNs += int64(10 * time.Second) // only then does the controller count a node as offline
 	case 4:
 		f.Kind = cluster.OneWay
-		f.Direction = pick(draw, cluster.DirectionIn, cluster.DirectionOut)
+		f.Direction = pick(draw, schedule.DirectionIn, schedule.DirectionOut)
 	case 5:
 		f.Kind = pick(draw, cluster.StallDisk, cluster.Stop)
 	default:
@@ -82,7 +83,7 @@ func drawLastingFault(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.F
 func drawFaultWithContact(s *cluster.Schedule, draw *sim.Rand, at int64) cluster.Fault {
 	f := cluster.Fault{
 		AtNs: at, ForNs: drawNs(draw, 12*time.Second, 18*time.Second), Kind: cluster.Degrade,
-		Role: cluster.RoleLeader, Group: 2 + draw.Below(uint64(s.Partitions)),
+		Role: schedule.RoleLeader, Group: 2 + draw.Below(uint64(s.Partitions)),
 	}
 	w := &s.Workload
 	switch kind := draw.Pick(5); {

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -34,9 +36,9 @@ func pausedLeader() Scenario {
 				s.Faults = append(s.Faults,
 					cluster.Fault{
 						AtNs: int64(at), ForNs: int64(pause) + draw.Between(int64(time.Second), int64(2*time.Second)),
-						Kind: cluster.Partition, Role: cluster.RoleLeader,
+						Kind: cluster.Partition, Role: schedule.RoleLeader,
 					},
-					cluster.Fault{AtNs: int64(at), ForNs: int64(pause), Kind: cluster.Pause, Role: cluster.RoleLeader},
+					cluster.Fault{AtNs: int64(at), ForNs: int64(pause), Kind: cluster.Pause, Role: schedule.RoleLeader},
 				)
 				at += pause
 			}
@@ -48,13 +50,13 @@ func pausedLeader() Scenario {
 
 func checkPausedLeader(r *cluster.Result) []checker.Violation {
 	v := verdict{scenario: "paused-leader"}
-	faults := marks(r, cluster.MarkFault)
+	faults := marks(r, timeline.MarkFault)
 	if len(faults) < 2 {
 		v.fail(0, "no leader was paused and cut off")
 	}
 	for i := 0; i+1 < len(faults); i += 2 {
 		cut := faults[i]
-		next, elected := first(r, cut.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkLeader })
+		next, elected := first(r, cut.AtNs, func(m timeline.Mark) bool { return m.Kind == timeline.MarkLeader })
 		switch {
 		case !elected:
 			v.fail(cut.AtNs, "no leader was elected while node %d was paused", cut.Nodes[0])

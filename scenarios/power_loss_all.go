@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -23,7 +24,7 @@ func powerLossAll() Scenario {
 			for at := 3 * time.Second; at < 26*time.Second; at += draw.Duration(5*time.Second, 8*time.Second) {
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: int64(at), ForNs: draw.Between(int64(300*time.Millisecond), int64(2*time.Second)),
-					Kind: cluster.PowerLoss, Role: cluster.RoleAll, Mode: modes[draw.Pick(len(modes))],
+					Kind: cluster.PowerLoss, Role: schedule.RoleAll, Mode: modes[draw.Pick(len(modes))],
 				})
 			}
 			return s

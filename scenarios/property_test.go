@@ -15,6 +15,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -40,7 +41,7 @@ var faultKinds = []faultKind{
 	}},
 	{cluster.Partition, func(t *rapid.T, f *cluster.Fault) { f.Clients = rapid.Bool().Draw(t, "clients") }},
 	{cluster.OneWay, func(t *rapid.T, f *cluster.Fault) {
-		f.Direction = rapid.SampledFrom([]string{cluster.DirectionIn, cluster.DirectionOut}).Draw(t, "direction")
+		f.Direction = rapid.SampledFrom([]string{schedule.DirectionIn, schedule.DirectionOut}).Draw(t, "direction")
 	}},
 	{cluster.ClientCut, nil},
 	{cluster.Ring, drawDirection},
@@ -66,11 +67,11 @@ var faultKinds = []faultKind{
 		f.Bytes = rapid.SampledFrom([]int64{0, 300_000, 1_000_000}).Draw(t, "bytes")
 	}},
 	{cluster.Shortage, func(t *rapid.T, f *cluster.Fault) {
-		f.Of = rapid.SampledFrom([]string{cluster.OfDescriptors, cluster.OfInodes, cluster.OfCopies}).Draw(t, "of")
+		f.Of = rapid.SampledFrom([]string{schedule.OfDescriptors, schedule.OfInodes, schedule.OfCopies}).Draw(t, "of")
 	}},
 	{cluster.SwapDisks, func(_ *rapid.T, f *cluster.Fault) {
 		if len(f.Nodes) == 1 || len(f.Nodes) == 0 && f.Count < 2 { // a swap of disks needs two nodes
-			f.Role, f.Nodes, f.Group, f.Count = cluster.RoleAll, nil, 0, 0
+			f.Role, f.Nodes, f.Group, f.Count = schedule.RoleAll, nil, 0, 0
 		}
 	}},
 	{cluster.WallJump, func(t *rapid.T, f *cluster.Fault) { f.LatencyNs = drawMs(t, "jump", -60_000, 60_000) }},
@@ -98,7 +99,7 @@ func drawTime(t *rapid.T, label string, most int64) int64 {
 // drawTrigger draws what a fault waits for. Some faults begin at an event of their target, others
 // at a fixed time.
 func drawTrigger(t *rapid.T, f *cluster.Fault) {
-	f.On = rapid.SampledFrom([]string{"", cluster.OnTime, cluster.OnWrite, cluster.OnSync, cluster.OnIO, cluster.OnStart, cluster.OnRecoveryIO, cluster.OnStageIO, cluster.OnInstallIO}).Draw(t, "on")
+	f.On = rapid.SampledFrom([]string{"", schedule.OnTime, schedule.OnWrite, schedule.OnSync, schedule.OnIO, schedule.OnStart, schedule.OnRecoveryIO, schedule.OnStageIO, schedule.OnInstallIO}).Draw(t, "on")
 	if f.On != "" {
 		f.Nth = rapid.IntRange(0, 30).Draw(t, "nth")
 		f.DelayNs = rapid.Int64Range(0, 5000).Draw(t, "delay us") * int64(time.Microsecond)
@@ -106,16 +107,16 @@ func drawTrigger(t *rapid.T, f *cluster.Fault) {
 }
 
 func drawDirection(t *rapid.T, f *cluster.Fault) {
-	f.Direction = rapid.SampledFrom([]string{"", cluster.DirectionIn, cluster.DirectionOut}).Draw(t, "direction")
+	f.Direction = rapid.SampledFrom([]string{"", schedule.DirectionIn, schedule.DirectionOut}).Draw(t, "direction")
 }
 
 // drawTargets draws the nodes or the role that a fault strikes.
 func drawTargets(t *rapid.T, s *cluster.Schedule, f *cluster.Fault) {
 	f.Role = rapid.SampledFrom([]string{
-		"", cluster.RoleLeader, cluster.RoleFollower, cluster.RoleISRFollower, cluster.RoleLongestLog, cluster.RoleShortestLog, cluster.RoleAll,
+		"", schedule.RoleLeader, schedule.RoleFollower, schedule.RoleISRFollower, schedule.RoleLongestLog, schedule.RoleShortestLog, schedule.RoleAll,
 	}).Draw(t, "role")
 	switch f.Role {
-	case cluster.RoleAll:
+	case schedule.RoleAll:
 	case "":
 		f.Nodes = rapid.SliceOfNDistinct(rapid.Uint64Range(1, uint64(s.Nodes)), 1, (s.Nodes+1)/2, rapid.ID).Draw(t, "nodes")
 	default:
@@ -154,7 +155,7 @@ func schedules(leastFaults int) *rapid.Generator[cluster.Schedule] {
 		s.Faults = rapid.SliceOfN(faults(&s), leastFaults, 12).Draw(t, "faults")
 		slices.SortStableFunc(s.Faults, func(a, b cluster.Fault) int { return int(a.AtNs - b.AtNs) })
 		s.Replication = rapid.SampledFrom([]int{3, s.Nodes}).Draw(t, "replication")
-		s.Heal = rapid.SampledFrom([]string{"", cluster.HealQuorum}).Draw(t, "heal")
+		s.Heal = rapid.SampledFrom([]string{"", schedule.HealQuorum}).Draw(t, "heal")
 		s.MinISR = rapid.IntRange(1, s.Replication).Draw(t, "min ISR")
 		drawLoad(t, &s.Workload)
 		if rapid.Bool().Draw(t, "knobs") {
@@ -198,7 +199,7 @@ func drawKnobs(t *rapid.T, s *cluster.Schedule) {
 	e.RestartNs = drawMs(t, "restart", 100, 2000)
 }
 
-func drawLoad(t *rapid.T, w *cluster.WorkloadSpec) {
+func drawLoad(t *rapid.T, w *schedule.WorkloadSpec) {
 	w.Clients = rapid.IntRange(1, 8).Draw(t, "clients")
 	w.ProducesPerMinute = rapid.SampledFrom([]int64{300, 1200, 3000}).Draw(t, "produces")
 	w.FetchesPerMinute = rapid.SampledFrom([]int64{0, 600, 3000}).Draw(t, "fetches")

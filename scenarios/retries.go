@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -33,7 +34,7 @@ func retries() Scenario {
 				// answer.
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: int64(at), ForNs: int64(1500 * time.Millisecond),
-					Kind: cluster.SlowDisk, Role: cluster.RoleAll, LatencyNs: int64(150 * time.Millisecond),
+					Kind: cluster.SlowDisk, Role: schedule.RoleAll, LatencyNs: int64(150 * time.Millisecond),
 				})
 			}
 			every := []family{{draw: drawCrash}, {draw: drawPowerLoss}, {draw: drawClientCut}, {draw: drawDegrade}, {draw: drawTransfer}, {draw: drawPause}, {draw: drawReset}}

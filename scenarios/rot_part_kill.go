@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -49,10 +50,10 @@ func damageAt(draw *sim.Rand, at int64, node []uint64) []cluster.Fault {
 	case 0:
 		return []cluster.Fault{{AtNs: at, ForNs: back, Kind: cluster.LostDisk, Nodes: node, Formatted: draw.Chance(1, 2)}}
 	case 1:
-		return []cluster.Fault{{AtNs: at, ForNs: back, Kind: cluster.LostEntry, Nodes: node, Area: cluster.AreaJournal, Mode: "all"}}
+		return []cluster.Fault{{AtNs: at, ForNs: back, Kind: cluster.LostEntry, Nodes: node, Area: schedule.AreaJournal, Mode: "all"}}
 	}
 	return []cluster.Fault{
-		{AtNs: at - 1, Kind: cluster.Rot, Area: cluster.AreaJournal, Sectors: pick(draw, 1, 1, 2, 8, 64, 512), Nodes: node},
+		{AtNs: at - 1, Kind: cluster.Rot, Area: schedule.AreaJournal, Sectors: pick(draw, 1, 1, 2, 8, 64, 512), Nodes: node},
 		{AtNs: at, ForNs: back, Kind: pick(draw, cluster.PowerLoss, cluster.Crash), Nodes: node, Mode: "all"},
 	}
 }

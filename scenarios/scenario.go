@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/options"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -48,5 +47,5 @@ func Lookup(name string) (Scenario, error) {
 // Run runs a schedule, and then the scenario's own check. The schedule may differ from those that
 // the scenario makes, for example because it was shrunk.
 func Run(sc Scenario, s cluster.Schedule, o cluster.Options) (*cluster.Result, error) {
-	return runs.RunScenario(sc, options.Func(o), s, options.OfTools(o))
+	return runs.RunScenario(sc, o.Run, s, o.Observation())
 }

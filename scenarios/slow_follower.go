@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -24,22 +26,22 @@ func slowFollower() Scenario {
 			draw := sim.NewRand(seed, "slow-follower", 0)
 			s.Faults = []cluster.Fault{{
 				AtNs: draw.Between(int64(4*time.Second), int64(6*time.Second)), ForNs: draw.Between(int64(8*time.Second), int64(12*time.Second)),
-				Kind: cluster.SlowDisk, Role: cluster.RoleFollower,
+				Kind: cluster.SlowDisk, Role: schedule.RoleFollower,
 				LatencyNs: draw.Between(int64(1200*time.Millisecond), int64(2*time.Second)),
 			}}
 			return s
 		},
 		Check: func(r *cluster.Result) []checker.Violation {
 			v := verdict{scenario: "slow-follower"}
-			slow := marks(r, cluster.MarkFault)
+			slow := marks(r, timeline.MarkFault)
 			if len(slow) == 0 {
 				v.fail(0, "no disk was slow")
 				return v.found
 			}
 			node := slow[0].Nodes[0]
-			isr := func(has bool) func(cluster.Mark) bool {
-				return func(m cluster.Mark) bool {
-					return m.Kind == cluster.MarkISR && slices.Contains(m.Nodes, node) == has
+			isr := func(has bool) func(timeline.Mark) bool {
+				return func(m timeline.Mark) bool {
+					return m.Kind == timeline.MarkISR && slices.Contains(m.Nodes, node) == has
 				}
 			}
 			left, out := first(r, slow[0].AtNs, isr(false))

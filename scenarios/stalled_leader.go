@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -25,7 +27,7 @@ func stalledLeader() Scenario {
 			draw := sim.NewRand(seed, "stalled-leader", 0)
 			for at := 3 * time.Second; at < 25*time.Second; at += draw.Duration(5*time.Second, 7*time.Second) {
 				s.Faults = append(s.Faults, cluster.Fault{
-					AtNs: int64(at), ForNs: draw.Between(int64(2*time.Second), int64(4*time.Second)), Kind: cluster.StallDisk, Role: cluster.RoleLeader,
+					AtNs: int64(at), ForNs: draw.Between(int64(2*time.Second), int64(4*time.Second)), Kind: cluster.StallDisk, Role: schedule.RoleLeader,
 				})
 			}
 			return s
@@ -33,8 +35,8 @@ func stalledLeader() Scenario {
 		Check: func(r *cluster.Result) []checker.Violation {
 			v := verdict{scenario: "stalled-leader"}
 			v.reached(r, "lease/revoked-on-stall", "election/handed-over")
-			for _, stall := range marks(r, cluster.MarkFault) {
-				next, elected := first(r, stall.AtNs, func(m cluster.Mark) bool { return m.Kind == cluster.MarkLeader })
+			for _, stall := range marks(r, timeline.MarkFault) {
+				next, elected := first(r, stall.AtNs, func(m timeline.Mark) bool { return m.Kind == timeline.MarkLeader })
 				if limit := stallNs + int64(time.Second); !elected || next.AtNs-stall.AtNs > limit {
 					v.fail(stall.AtNs, "nobody took over within %v from node %d, whose disk hung", time.Duration(limit), stall.Nodes[0])
 				}

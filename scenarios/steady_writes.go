@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -19,7 +20,7 @@ func steadyWrites() Scenario {
 			s.Managed, s.Partitions = true, pick(draw, 1, 2)
 			s.Workload.ValueBytes, s.Workload.MaxRecords = pick(draw, 40, 400), pick(draw, 1, 4)
 			drawCompaction(&s, draw)
-			s.Workload.CleanupPolicy = cluster.CleanupBoth
+			s.Workload.CleanupPolicy = schedule.CleanupBoth
 			s.Engine.MinDirtyPPM, s.Engine.SegmentNs = 1, int64(pick(draw, 50*time.Millisecond, 100*time.Millisecond, 500*time.Millisecond))
 			s.Engine.RetentionNs = int64(pick(draw, 3*time.Second, 6*time.Second))
 			return s

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -31,7 +33,7 @@ func storageSchedule(name string, seed uint64) (cluster.Schedule, *sim.Rand) {
 	s.Engine.MaxBatchBytes = 2 << 10
 	s.Engine.SegmentBytes, s.Engine.CheckpointBytes, s.Engine.LogTailBytes = 8<<10, 8<<10, 8<<10
 	s.Engine.ChunkBytes = 2 << 10
-	s.Workload = cluster.WorkloadSpec{
+	s.Workload = schedule.WorkloadSpec{
 		Clients: 8, ProducesPerMinute: 2400, FetchesPerMinute: 900, ListsPerMinute: 120,
 		LinearizablePPM: 300_000, ValueBytes: 400, FetchBytes: 8 << 10,
 		AttemptTimeoutNs: int64(500 * time.Millisecond), DeadlineNs: int64(5 * time.Second),
@@ -73,7 +75,7 @@ func (v *verdict) reached(r *cluster.Result, names ...string) {
 // the form "a|b", it stands for two situations, and only the first one is described.
 func about(names string) string {
 	first, _, _ := strings.Cut(names, "|")
-	for _, p := range cluster.Probes() {
+	for _, p := range probes.All() {
 		if p.Name == first {
 			return fmt.Sprintf("%s: %s", names, p.About)
 		}

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -25,7 +26,7 @@ func allFull() Scenario {
 			drawConsumerGroups(w, draw)
 			s.Disk.StrictRoom = true
 			at := drawNs(draw, 6*time.Second, 8*time.Second)
-			s.Faults = []cluster.Fault{{AtNs: at, ForNs: s.DurationNs - at, Kind: cluster.FullDisk, Role: cluster.RoleAll}}
+			s.Faults = []cluster.Fault{{AtNs: at, ForNs: s.DurationNs - at, Kind: cluster.FullDisk, Role: schedule.RoleAll}}
 			if draw.Chance(1, 2) {
 				s.Faults = append(s.Faults, restartsOfOneNode(&s, draw, at, at+int64(8*time.Second))...)
 			}

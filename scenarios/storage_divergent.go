@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -25,7 +26,7 @@ func divergentSnapshot() Scenario {
 			s.Workload.FetchesPerMinute, s.Workload.ListsPerMinute, s.Workload.ValueBytes = 60, 60, 1500
 			s.Faults = []cluster.Fault{{
 				AtNs:  drawNs(draw, 700*time.Millisecond, 1000*time.Millisecond),
-				ForNs: drawNs(draw, 900*time.Millisecond, 1300*time.Millisecond), Kind: cluster.Partition, Role: cluster.RoleLeader,
+				ForNs: drawNs(draw, 900*time.Millisecond, 1300*time.Millisecond), Kind: cluster.Partition, Role: schedule.RoleLeader,
 			}}
 			return s
 		},

@@ -22,7 +22,7 @@ func filledDisk() Scenario {
 			s.Unreplicated = pick(draw, 0, 1)
 			s.Workload.ProducesPerMinute, s.Workload.ValueBytes, s.Workload.DeletesPerMinute = 3000, 700, 220
 			s.Workload.FetchesPerMinute, s.Workload.DeadlineNs = 2400, int64(time.Second)
-			small := cluster.Fault{ForNs: s.DurationNs, Kind: cluster.FullDisk, Role: cluster.RoleAll, Bytes: draw.Between(130<<10, 160<<10)}
+			small := cluster.Fault{ForNs: s.DurationNs, Kind: cluster.FullDisk, Role: schedule.RoleAll, Bytes: draw.Between(130<<10, 160<<10)}
 			if draw.Chance(1, 3) {
 				small.Role, small.Nodes = "", anyNode(&s, draw)
 			}

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -18,12 +19,12 @@ func fullDisk() Scenario {
 			s, draw := storageSchedule(name, seed)
 			at := drawNs(draw, 4*time.Second, 5*time.Second)
 			s.Faults = []cluster.Fault{
-				{AtNs: at, ForNs: drawNs(draw, 4*time.Second, 5*time.Second), Kind: cluster.FullDisk, Role: cluster.RoleLeader},
+				{AtNs: at, ForNs: drawNs(draw, 4*time.Second, 5*time.Second), Kind: cluster.FullDisk, Role: schedule.RoleLeader},
 			}
 			at += drawNs(draw, 7*time.Second, 8*time.Second)
-			second := cluster.Fault{AtNs: at, ForNs: drawNs(draw, 3*time.Second, 4*time.Second), Kind: cluster.FullDisk, Role: cluster.RoleLeader}
+			second := cluster.Fault{AtNs: at, ForNs: drawNs(draw, 3*time.Second, 4*time.Second), Kind: cluster.FullDisk, Role: schedule.RoleLeader}
 			if draw.Chance(1, 3) {
-				second.Role = cluster.RoleAll // the disks of all nodes are full
+				second.Role = schedule.RoleAll // the disks of all nodes are full
 			}
 			s.Faults = append(s.Faults, second)
 			return s

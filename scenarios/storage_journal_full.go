@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -26,11 +27,11 @@ func journalFull() Scenario {
 			for at := int64(2 * time.Second); at < s.DurationNs-int64(5*time.Second); at += drawNs(draw, 3*time.Second, 6*time.Second) {
 				f := cluster.Fault{
 					AtNs: at, ForNs: drawNs(draw, 2*time.Second, 4*time.Second),
-					Kind: pick(draw, cluster.SlowDisk, cluster.ThrottleDisk), Role: pick(draw, cluster.RoleLeader, cluster.RoleAll, cluster.RoleFollower),
+					Kind: pick(draw, cluster.SlowDisk, cluster.ThrottleDisk), Role: pick(draw, schedule.RoleLeader, schedule.RoleAll, schedule.RoleFollower),
 					LatencyNs: drawNs(draw, 50*time.Millisecond, 400*time.Millisecond), BytesPerSecond: pick(draw, int64(30_000), 100_000),
 				}
 				if len(s.Faults) == 0 {
-					f.Kind, f.Role, f.LatencyNs = cluster.SlowDisk, pick(draw, cluster.RoleLeader, cluster.RoleAll), drawNs(draw, 200*time.Millisecond, 400*time.Millisecond)
+					f.Kind, f.Role, f.LatencyNs = cluster.SlowDisk, pick(draw, schedule.RoleLeader, schedule.RoleAll), drawNs(draw, 200*time.Millisecond, 400*time.Millisecond)
 				}
 				s.Faults = append(s.Faults, f)
 			}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -26,7 +27,7 @@ func journalReclaim() Scenario {
 				{AtNs: at, ForNs: drawNs(draw, 8*time.Second, 10*time.Second), Kind: pick(draw, cluster.Partition, cluster.Crash), Nodes: away},
 				{
 					AtNs: at + drawNs(draw, time.Second, 6*time.Second), ForNs: drawNs(draw, 200*time.Millisecond, time.Second),
-					Kind: pick(draw, cluster.SlowDisk, cluster.StallDisk), Role: cluster.RoleLeader, LatencyNs: int64(20 * time.Millisecond),
+					Kind: pick(draw, cluster.SlowDisk, cluster.StallDisk), Role: schedule.RoleLeader, LatencyNs: int64(20 * time.Millisecond),
 				},
 			}
 			return s

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -23,7 +24,7 @@ func lostDisk() Scenario {
 			if draw.Chance(1, 2) {
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: at + drawNs(draw, 500*time.Millisecond, 4*time.Second), ForNs: drawNs(draw, 100*time.Millisecond, time.Second),
-					Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Role: cluster.RoleLeader, Mode: "any",
+					Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Role: schedule.RoleLeader, Mode: "any",
 				})
 			}
 			return s

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -24,7 +25,7 @@ func misdirected() Scenario {
 			draw.Shuffle(len(kinds), func(i, k int) { kinds[i], kinds[k] = kinds[k], kinds[i] })
 			for _, kind := range kinds {
 				s.Faults = append(s.Faults,
-					cluster.Fault{AtNs: at, ForNs: int64(5 * time.Second), Kind: kind, Nodes: node, Area: cluster.AreaSegment, Shift: pick(draw, int64(-4), -1, 1, 3)},
+					cluster.Fault{AtNs: at, ForNs: int64(5 * time.Second), Kind: kind, Nodes: node, Area: schedule.AreaSegment, Shift: pick(draw, int64(-4), -1, 1, 3)},
 					cluster.Fault{
 						AtNs: at + drawNs(draw, 2*time.Second, 4*time.Second), ForNs: drawNs(draw, 50*time.Millisecond, time.Second),
 						Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any",

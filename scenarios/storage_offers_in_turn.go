@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -48,7 +49,7 @@ func takeTurns(s *cluster.Schedule, draw *sim.Rand, at int64, behind, slow []uin
 			Kind: cluster.SlowDisk, LatencyNs: drawNs(draw, 60*time.Millisecond, 200*time.Millisecond), Nodes: slow,
 		})
 	for at = healed; at < healed+int64(4*time.Second); at += drawNs(draw, 200*time.Millisecond, time.Second) {
-		s.Faults = append(s.Faults, cluster.Fault{AtNs: at, Kind: cluster.TransferLeader, Role: cluster.RoleISRFollower, Group: 1})
+		s.Faults = append(s.Faults, cluster.Fault{AtNs: at, Kind: cluster.TransferLeader, Role: schedule.RoleISRFollower, Group: 1})
 	}
 	return at
 }

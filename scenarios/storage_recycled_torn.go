@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -23,10 +24,10 @@ func recycledTorn() Scenario {
 			for range 13 {
 				f := cluster.Fault{
 					AtNs: at, ForNs: drawNs(draw, 100*time.Millisecond, 500*time.Millisecond), Kind: cluster.PowerLoss, Nodes: anyNode(&s, draw),
-					Mode: "torn", On: cluster.OnWrite, DelayNs: draw.Between(s.Disk.WriteNs, s.Disk.SyncNs),
+					Mode: "torn", On: schedule.OnWrite, DelayNs: draw.Between(s.Disk.WriteNs, s.Disk.SyncNs),
 				}
 				if draw.Chance(1, 4) {
-					f.Nodes, f.Role = nil, cluster.RoleAll
+					f.Nodes, f.Role = nil, schedule.RoleAll
 				}
 				s.Faults = append(s.Faults, f)
 				at += drawNs(draw, 900*time.Millisecond, 1300*time.Millisecond)

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -58,9 +60,9 @@ func interruption(s *cluster.Schedule, draw *sim.Rand, at int64, fetches []uint6
 	case 0:
 		f.Kind, f.Nodes, f.Group = pick(draw, cluster.Crash, cluster.PowerLoss), fetches, 0
 	case 1:
-		f.Kind, f.Role, f.ForNs = cluster.TransferLeader, cluster.RoleISRFollower, 0
+		f.Kind, f.Role, f.ForNs = cluster.TransferLeader, schedule.RoleISRFollower, 0
 	default:
-		f.Kind, f.Role = pick(draw, cluster.Crash, cluster.Partition, cluster.Stop), cluster.RoleLeader
+		f.Kind, f.Role = pick(draw, cluster.Crash, cluster.Partition, cluster.Stop), schedule.RoleLeader
 	}
 	if f.Kind == cluster.PowerLoss {
 		f.Mode = "any"
@@ -74,7 +76,7 @@ func (v *verdict) inSyncUnderLoad(r *cluster.Result) {
 	inSync := map[uint64][]uint64{}
 	var groups []uint64
 	for _, m := range r.Timeline {
-		if m.Kind == cluster.MarkISR && m.AtNs < r.HealedNs {
+		if m.Kind == timeline.MarkISR && m.AtNs < r.HealedNs {
 			if inSync[m.Group] == nil {
 				groups = append(groups, m.Group)
 			}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -23,7 +24,7 @@ func retention() Scenario {
 			s, draw := storageSchedule(name, seed)
 			s.DurationNs = int64(25 * time.Second)
 			s.Partitions = pick(draw, 1, 1, 2)
-			s.Heal = pick(draw, cluster.HealAll, cluster.HealQuorum)
+			s.Heal = pick(draw, schedule.HealAll, schedule.HealQuorum)
 			bound := draw.Pick(3)
 			if bound != 0 {
 				s.Engine.RetentionBytes = pick(draw, int64(32<<10), 64<<10)
@@ -45,14 +46,14 @@ func retention() Scenario {
 				at := drawNs(more, 8*time.Second, 20*time.Second)
 				ahead := drawNs(more, 11*time.Second, 24*time.Hour)
 				s.Faults = append(s.Faults, cluster.Fault{
-					AtNs: at, Kind: cluster.WallJump, Role: cluster.RoleAll,
+					AtNs: at, Kind: cluster.WallJump, Role: schedule.RoleAll,
 					LatencyNs: pick(more, ahead, -drawNs(more, 11*time.Second, 50*time.Minute)),
 				})
 				if more.Chance(1, 2) { // all nodes are down at that moment, or restart soon after it
 					s.Faults = append(s.Faults, cluster.Fault{
 						AtNs: at + drawNs(more, -time.Second, time.Second), ForNs: int64(time.Second),
 						Kind: pick(more, cluster.Crash, cluster.Stop, cluster.PowerLoss),
-						Role: cluster.RoleAll, Mode: "any",
+						Role: schedule.RoleAll, Mode: "any",
 					})
 				}
 			}
@@ -84,14 +85,14 @@ func awayForLong(s *cluster.Schedule, draw *sim.Rand) []cluster.Fault {
 // may be away at the same time.
 func faultsWhileTrimming(s *cluster.Schedule, draw *sim.Rand) []cluster.Fault {
 	var faults []cluster.Fault
-	for i, role := range []string{cluster.RoleLeader, cluster.RoleFollower, cluster.RoleLeader, cluster.RoleFollower} {
+	for i, role := range []string{schedule.RoleLeader, schedule.RoleFollower, schedule.RoleLeader, schedule.RoleFollower} {
 		f := cluster.Fault{
 			AtNs: int64(5*time.Second)*int64(i) + drawNs(draw, 2*time.Second, 6*time.Second), ForNs: drawNs(draw, 200*time.Millisecond, time.Second),
 			Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Pause, cluster.Partition, cluster.SlowDisk), Role: role, Mode: "any",
 			Group: 1 + draw.Below(uint64(s.Partitions)), LatencyNs: drawNs(draw, 5*time.Millisecond, 50*time.Millisecond),
 		}
 		if f.Kind == cluster.PowerLoss && draw.Chance(1, 2) {
-			f.On, f.DelayNs = cluster.OnWrite, draw.Between(0, s.Disk.SyncNs)
+			f.On, f.DelayNs = schedule.OnWrite, draw.Between(0, s.Disk.SyncNs)
 		}
 		faults = append(faults, f)
 	}

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -29,7 +30,7 @@ func rotInCheckpoint() Scenario {
 					found = drawNs(draw, 0, time.Second)
 				}
 				s.Faults = append(s.Faults,
-					cluster.Fault{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaCheckpoint, Sectors: 8},
+					cluster.Fault{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: schedule.AreaCheckpoint, Sectors: 8},
 					cluster.Fault{
 						AtNs: at + found, ForNs: drawNs(draw, 50*time.Millisecond, time.Second),
 						Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any",

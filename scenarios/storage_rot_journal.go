@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -28,21 +29,21 @@ func rotInJournal() Scenario {
 			at := drawNs(draw, 4*time.Second, 6*time.Second)
 			down := drawNs(draw, 50*time.Millisecond, 500*time.Millisecond)
 			s.Faults = []cluster.Fault{
-				{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 24},
+				{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: schedule.AreaJournal, Sectors: 24},
 				{AtNs: at + 1, ForNs: down, Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any"},
 				{
 					AtNs: at + down + drawNs(draw, 0, 1500*time.Millisecond), ForNs: drawNs(draw, 200*time.Millisecond, 2*time.Second),
-					Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Partition, cluster.Pause), Role: cluster.RoleLeader, Mode: "any",
+					Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Partition, cluster.Pause), Role: schedule.RoleLeader, Mode: "any",
 				},
 				{
 					AtNs: at + down + drawNs(draw, 3*time.Second, 5*time.Second), ForNs: drawNs(draw, 50*time.Millisecond, time.Second),
 					Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any",
 				},
-				{AtNs: at + down + drawNs(draw, 7*time.Second, 9*time.Second), Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 24},
+				{AtNs: at + down + drawNs(draw, 7*time.Second, 9*time.Second), Kind: cluster.Rot, Nodes: node, Area: schedule.AreaJournal, Sectors: 24},
 			}
 			at += drawNs(draw, 12*time.Second, 13*time.Second)
 			s.Faults = append(s.Faults,
-				cluster.Fault{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 24},
+				cluster.Fault{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: schedule.AreaJournal, Sectors: 24},
 				cluster.Fault{AtNs: at + 1, ForNs: down, Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any"})
 			if seed%2 == 0 {
 				rotUnderTheLeader(&s, node)
@@ -60,7 +61,7 @@ func rotUnderTheLeader(s *cluster.Schedule, node []uint64) {
 	s.Engine.JournalWindowBytes = 4 << 10
 	s.Faults = append([]cluster.Fault{
 		{AtNs: second / 2, Kind: cluster.TransferLeader, Nodes: node},
-		{AtNs: second, ForNs: second, Kind: cluster.Crash, Role: cluster.RoleFollower},
-		{AtNs: 2 * second, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaJournal, Sectors: 64},
+		{AtNs: second, ForNs: second, Kind: cluster.Crash, Role: schedule.RoleFollower},
+		{AtNs: 2 * second, Kind: cluster.Rot, Nodes: node, Area: schedule.AreaJournal, Sectors: 64},
 	}, s.Faults...)
 }

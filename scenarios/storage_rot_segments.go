@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -32,9 +33,9 @@ func rotInSegments() Scenario {
 // index. After that, either this node or the leader from which it fetches data may die.
 func rotSegments(draw *sim.Rand, at int64, node []uint64) []cluster.Fault {
 	faults := []cluster.Fault{
-		{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: cluster.AreaSegment, Sectors: pick(draw, 1, 2, 8)},
-		{AtNs: at + 1, Kind: pick(draw, cluster.Rot, cluster.BadRead), Nodes: node, Area: cluster.AreaSegment, Sectors: pick(draw, 1, 4)},
-		{AtNs: at + 2, Kind: cluster.Rot, Nodes: node, Area: pick(draw, cluster.AreaSegment, cluster.AreaIndex)},
+		{AtNs: at, Kind: cluster.Rot, Nodes: node, Area: schedule.AreaSegment, Sectors: pick(draw, 1, 2, 8)},
+		{AtNs: at + 1, Kind: pick(draw, cluster.Rot, cluster.BadRead), Nodes: node, Area: schedule.AreaSegment, Sectors: pick(draw, 1, 4)},
+		{AtNs: at + 2, Kind: cluster.Rot, Nodes: node, Area: pick(draw, schedule.AreaSegment, schedule.AreaIndex)},
 	}
 	switch draw.Pick(3) {
 	case 0:
@@ -45,7 +46,7 @@ func rotSegments(draw *sim.Rand, at int64, node []uint64) []cluster.Fault {
 	case 1:
 		faults = append(faults, cluster.Fault{
 			AtNs: at + drawNs(draw, 0, 2*time.Second), ForNs: drawNs(draw, 50*time.Millisecond, time.Second),
-			Kind: pick(draw, cluster.Crash, cluster.Partition), Role: cluster.RoleLeader,
+			Kind: pick(draw, cluster.Crash, cluster.Partition), Role: schedule.RoleLeader,
 		})
 	}
 	return faults

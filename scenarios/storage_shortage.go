@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -35,6 +36,6 @@ func shortage() Scenario {
 
 func drawShortage(s *cluster.Schedule, draw *sim.Rand, at int64) []cluster.Fault {
 	f := drawTarget(s, draw, cluster.Fault{AtNs: at, ForNs: drawNs(draw, 300*time.Millisecond, 5*time.Second), Kind: cluster.Shortage})
-	f.Of = pick(draw, cluster.OfDescriptors, cluster.OfInodes, cluster.OfCopies, cluster.OfCopies)
+	f.Of = pick(draw, schedule.OfDescriptors, schedule.OfInodes, schedule.OfCopies, schedule.OfCopies)
 	return []cluster.Fault{f}
 }

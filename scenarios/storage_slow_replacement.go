@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -29,7 +30,7 @@ func slowReplacement() Scenario {
 				{AtNs: at, ForNs: int64(4 * time.Second), Kind: cluster.SlowDisk, LatencyNs: drawNs(draw, 20*time.Millisecond, 80*time.Millisecond), Nodes: nodes[1:]},
 				{
 					AtNs: at + drawNs(draw, 500*time.Millisecond, 2500*time.Millisecond), ForNs: drawNs(draw, time.Second, 2*time.Second),
-					Kind: pick(draw, cluster.Crash, cluster.Partition, cluster.Stop), Role: cluster.RoleLeader,
+					Kind: pick(draw, cluster.Crash, cluster.Partition, cluster.Stop), Role: schedule.RoleLeader,
 				},
 				{AtNs: at + drawNs(draw, 1500*time.Millisecond, 4*time.Second), ForNs: int64(200 * time.Millisecond), Kind: cluster.Crash, Nodes: nodes[1:2]},
 			}

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -27,13 +28,13 @@ func snapshotCatchUp() Scenario {
 			for _, kind := range []string{pick(draw, cluster.Crash, cluster.PowerLoss), cluster.Crash} {
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, 300*time.Millisecond),
-					Kind: kind, Nodes: away, On: cluster.OnStageIO, Nth: int(draw.Between(25, 40)), Mode: "any",
+					Kind: kind, Nodes: away, On: schedule.OnStageIO, Nth: int(draw.Between(25, 40)), Mode: "any",
 				})
 			}
 			at += drawNs(draw, 3900*time.Millisecond, 5600*time.Millisecond)
 			s.Faults = append(s.Faults, cluster.Fault{
 				AtNs: at, ForNs: drawNs(draw, 500*time.Millisecond, 2*time.Second),
-				Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Partition), Role: cluster.RoleLeader, Mode: "any",
+				Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Partition), Role: schedule.RoleLeader, Mode: "any",
 			})
 			return s
 		},

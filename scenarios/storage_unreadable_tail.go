@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -25,10 +26,10 @@ func unreadableTail() Scenario {
 			down := drawNs(draw, 50*time.Millisecond, 500*time.Millisecond)
 			s.Faults = []cluster.Fault{
 				{AtNs: at, ForNs: down, Kind: cluster.Crash, Nodes: node},
-				{AtNs: at + 1, Kind: cluster.BadRead, Nodes: node, Area: cluster.AreaTail, Sectors: 64},
+				{AtNs: at + 1, Kind: cluster.BadRead, Nodes: node, Area: schedule.AreaTail, Sectors: 64},
 				{
 					AtNs: at + down + drawNs(draw, 0, 5*time.Second), ForNs: drawNs(draw, 200*time.Millisecond, 2*time.Second),
-					Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Partition, cluster.Pause), Role: cluster.RoleLeader, Mode: "any",
+					Kind: pick(draw, cluster.Crash, cluster.PowerLoss, cluster.Partition, cluster.Pause), Role: schedule.RoleLeader, Mode: "any",
 				},
 			}
 			// Some seconds later, end the process and damage the end of the journal once more. Usually,
@@ -36,7 +37,7 @@ func unreadableTail() Scenario {
 			at += down + drawNs(draw, 6*time.Second, 9*time.Second)
 			s.Faults = append(s.Faults,
 				cluster.Fault{AtNs: at, ForNs: drawNs(draw, 50*time.Millisecond, time.Second), Kind: pick(draw, cluster.Crash, cluster.PowerLoss), Nodes: node, Mode: "any"},
-				cluster.Fault{AtNs: at + 1, Kind: cluster.BadRead, Nodes: node, Area: cluster.AreaTail, Sectors: pick(draw, 1, 2, 64)})
+				cluster.Fault{AtNs: at + 1, Kind: cluster.BadRead, Nodes: node, Area: schedule.AreaTail, Sectors: pick(draw, 1, 2, 64)})
 			return s
 		},
 		Check: checkReached(name, "storage/tail-in-doubt", "damage/replica-fenced", "storage/replica-replaced-after-rot"),

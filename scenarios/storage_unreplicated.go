@@ -51,7 +51,7 @@ func unreplicated() Scenario {
 			for range 2 {
 				s.Faults = append(s.Faults, cluster.Fault{
 					AtNs: drawNs(draw, 3*time.Second, 16*time.Second), ForNs: drawNs(draw, 20*time.Millisecond, 500*time.Millisecond),
-					Kind: cluster.SyncErrors, Nodes: []uint64{node}, On: cluster.OnSync, Nth: int(draw.Between(1, 30)),
+					Kind: cluster.SyncErrors, Nodes: []uint64{node}, On: schedule.OnSync, Nth: int(draw.Between(1, 30)),
 				})
 			}
 			if draw.Chance(2, 5) {
@@ -75,13 +75,13 @@ func drawRecoverable(s *cluster.Schedule, draw *sim.Rand, at int64, node uint64)
 	switch draw.Pick(8) {
 	case 0, 1, 2:
 		f.Kind, f.Mode = cluster.PowerLoss, pick(draw, "any", "all", "prefix", "subset", "torn")
-		f.On, f.DelayNs = cluster.OnWrite, draw.Between(s.Disk.WriteNs, s.Disk.WriteNs+s.Disk.SyncNs)
+		f.On, f.DelayNs = schedule.OnWrite, draw.Between(s.Disk.WriteNs, s.Disk.WriteNs+s.Disk.SyncNs)
 	case 3, 4:
 		f.Kind, f.Mode = pick(draw, cluster.Crash, cluster.PowerLoss), "any"
-		f.On, f.Nth = pick(draw, cluster.OnIO, cluster.OnSync), int(draw.Between(1, 40))
+		f.On, f.Nth = pick(draw, schedule.OnIO, schedule.OnSync), int(draw.Between(1, 40))
 		again := f
 		again.AtNs++
-		again.Kind, again.On, again.Nth = pick(draw, cluster.Crash, cluster.PowerLoss), cluster.OnRecoveryIO, int(draw.Between(1, 40))
+		again.Kind, again.On, again.Nth = pick(draw, cluster.Crash, cluster.PowerLoss), schedule.OnRecoveryIO, int(draw.Between(1, 40))
 		return []cluster.Fault{f, again}
 	case 5:
 		f.Kind = pick(draw, cluster.FailSync, cluster.SyncErrors)
@@ -100,15 +100,15 @@ func damageOnlyCopy(draw *sim.Rand, at int64, node uint64) []cluster.Fault {
 	f := cluster.Fault{AtNs: at, Nodes: nodes, Sectors: pick(draw, 1, 4)}
 	switch draw.Pick(6) {
 	case 0, 1:
-		f.Kind, f.Area = cluster.Rot, cluster.AreaSegment
+		f.Kind, f.Area = cluster.Rot, schedule.AreaSegment
 	case 2:
-		f.Kind, f.Area = cluster.Rot, pick(draw, cluster.AreaCheckpoint, cluster.AreaIndex)
+		f.Kind, f.Area = cluster.Rot, pick(draw, schedule.AreaCheckpoint, schedule.AreaIndex)
 	case 3:
-		f.Kind, f.Area = cluster.BadRead, cluster.AreaSegment
+		f.Kind, f.Area = cluster.BadRead, schedule.AreaSegment
 	case 4:
-		f.Kind, f.ForNs, f.Area, f.Mode = cluster.LostEntry, int64(300*time.Millisecond), cluster.AreaSegment, "all"
+		f.Kind, f.ForNs, f.Area, f.Mode = cluster.LostEntry, int64(300*time.Millisecond), schedule.AreaSegment, "all"
 		if draw.Chance(1, 2) {
-			f.Kind, f.Area = cluster.LostEnd, pick(draw, cluster.AreaSegment, cluster.AreaCheckpoint)
+			f.Kind, f.Area = cluster.LostEnd, pick(draw, schedule.AreaSegment, schedule.AreaCheckpoint)
 		}
 	default:
 		f.Kind, f.ForNs = cluster.LostDisk, int64(300*time.Millisecond)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -52,7 +53,7 @@ func suspendSchedule(name string, seed uint64) cluster.Schedule {
 	s := cluster.Defaults(seed)
 	s.Scenario = name
 	s.DurationNs = int64(30 * time.Second)
-	s.Workload = cluster.WorkloadSpec{
+	s.Workload = schedule.WorkloadSpec{
 		Clients: 100, ProducesPerMinute: 1200, ListsPerMinute: 1200, ValueBytes: 32,
 		AttemptTimeoutNs: int64(500 * time.Millisecond), DeadlineNs: int64(5 * time.Second),
 	}
@@ -66,7 +67,7 @@ func suspendSchedule(name string, seed uint64) cluster.Schedule {
 // suspend suspends the machine of a group's leader together with its clock. The connections to the
 // other nodes return some time after the machine continues.
 func suspend(draw *sim.Rand, atNs, forNs int64, group uint64) []cluster.Fault {
-	f := cluster.Fault{AtNs: atNs, ForNs: forNs, Role: cluster.RoleLeader, Group: group}
+	f := cluster.Fault{AtNs: atNs, ForNs: forNs, Role: schedule.RoleLeader, Group: group}
 	cut, pause, freeze := f, f, f
 	cut.Kind, cut.ForNs = cluster.Partition, forNs+drawNs(draw, 50*time.Millisecond, time.Second)
 	pause.Kind, freeze.Kind = cluster.Pause, cluster.Freeze

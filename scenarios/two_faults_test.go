@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -39,7 +40,7 @@ func TestTheExampleScheduleDoesWhatItSays(t *testing.T) {
 	for _, v := range r.Violations {
 		t.Errorf("at %v: %v", time.Duration(v.AtNs), v)
 	}
-	begun, over := marks(r, cluster.MarkFault), marks(r, cluster.MarkOver)
+	begun, over := marks(r, timeline.MarkFault), marks(r, timeline.MarkOver)
 	if len(begun) != 2 || len(over) != 2 {
 		t.Fatalf("faults began %+v and ended %+v, want two each", begun, over)
 	}
@@ -86,7 +87,7 @@ func TestTheExampleScheduleDoesWhatItSays(t *testing.T) {
 // leaderAt returns the last node that became the leader of a group before a time.
 func leaderAt(r *cluster.Result, group, ns int64) uint64 {
 	var lead uint64
-	for _, m := range marks(r, cluster.MarkLeader) {
+	for _, m := range marks(r, timeline.MarkLeader) {
 		if int64(m.Group) == group && m.AtNs <= ns {
 			lead = m.Node
 		}

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -20,7 +21,7 @@ func unprovenLeader() Scenario {
 			s.Scenario = "unproven-leader"
 			s.Nodes, s.Replication, s.MinISR = 5, 5, 1
 			s.DurationNs = int64(52 * time.Second)
-			s.Workload = cluster.WorkloadSpec{
+			s.Workload = schedule.WorkloadSpec{
 				Clients: 20, ProducesPerMinute: 4800, FetchesPerMinute: 9600, ValueBytes: 32,
 				AttemptTimeoutNs: int64(100 * time.Millisecond), DeadlineNs: int64(5 * time.Second),
 			}
@@ -33,16 +34,16 @@ func unprovenLeader() Scenario {
 				}
 				after := func(d time.Duration) int64 { return int64(at + d) }
 				s.Faults = append(s.Faults,
-					cluster.Fault{AtNs: after(0), ForNs: int64(250 * time.Millisecond), Kind: cluster.Partition, Role: cluster.RoleLeader, Count: 2},
-					cluster.Fault{AtNs: after(200 * time.Millisecond), ForNs: int64(3 * time.Second), Kind: cluster.Crash, Role: cluster.RoleLeader},
+					cluster.Fault{AtNs: after(0), ForNs: int64(250 * time.Millisecond), Kind: cluster.Partition, Role: schedule.RoleLeader, Count: 2},
+					cluster.Fault{AtNs: after(200 * time.Millisecond), ForNs: int64(3 * time.Second), Kind: cluster.Crash, Role: schedule.RoleLeader},
 					cluster.Fault{
-						AtNs: after(251 * time.Millisecond), ForNs: int64(3 * time.Second), Kind: cluster.SlowDisk, Role: cluster.RoleShortestLog, Count: 3,
+						AtNs: after(251 * time.Millisecond), ForNs: int64(3 * time.Second), Kind: cluster.SlowDisk, Role: schedule.RoleShortestLog, Count: 3,
 						LatencyNs: int64(draw.Duration(200*time.Millisecond, 300*time.Millisecond)),
 					},
 					// The follower first writes its vote, and soon after that the first entry of its term.
 					cluster.Fault{
-						AtNs: after(251 * time.Millisecond), On: cluster.OnWrite, Nth: 3, ForNs: int64(2500 * time.Millisecond),
-						Kind: cluster.Partition, Role: cluster.RoleLongestLog,
+						AtNs: after(251 * time.Millisecond), On: schedule.OnWrite, Nth: 3, ForNs: int64(2500 * time.Millisecond),
+						Kind: cluster.Partition, Role: schedule.RoleLongestLog,
 					},
 				)
 			}
@@ -58,7 +59,7 @@ func hideCommits(s *cluster.Schedule, at time.Duration) {
 	const lasts = int64(3 * time.Second)
 	s.Workload.ListsPerMinute = 4800
 	s.Faults = append(s.Faults,
-		cluster.Fault{AtNs: int64(at), ForNs: lasts, Kind: cluster.SlowDisk, Role: cluster.RoleAll, LatencyNs: int64(15 * time.Millisecond)},
-		cluster.Fault{AtNs: int64(at + 200*time.Millisecond), ForNs: lasts, Kind: cluster.OneWay, Role: cluster.RoleLeader},
+		cluster.Fault{AtNs: int64(at), ForNs: lasts, Kind: cluster.SlowDisk, Role: schedule.RoleAll, LatencyNs: int64(15 * time.Millisecond)},
+		cluster.Fault{AtNs: int64(at + 200*time.Millisecond), ForNs: lasts, Kind: cluster.OneWay, Role: schedule.RoleLeader},
 	)
 }

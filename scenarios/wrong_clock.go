@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -31,7 +33,7 @@ func wrongClock() Scenario {
 			at := drawNs(draw, 2*time.Second, 10*time.Second)
 			for range (s.Nodes - 1) / 2 {
 				s.Faults = append(s.Faults, cluster.Fault{
-					AtNs: at, Kind: cluster.WallJump, Role: pick(draw, cluster.RoleLeader, cluster.RoleLeader, cluster.RoleFollower),
+					AtNs: at, Kind: cluster.WallJump, Role: pick(draw, schedule.RoleLeader, schedule.RoleLeader, schedule.RoleFollower),
 					Group: 1 + draw.Below(uint64(s.Partitions)), LatencyNs: wrongBy(draw),
 				})
 				at += drawNs(draw, 3*time.Second, 8*time.Second)
@@ -42,7 +44,7 @@ func wrongClock() Scenario {
 			s.Faults = append(s.Faults, cluster.Fault{
 				AtNs: at + drawNs(draw, time.Second, 10*time.Second), ForNs: drawNs(draw, 100*time.Millisecond, 2*time.Second),
 				Kind: pick(draw, cluster.Crash, cluster.Stop, cluster.Partition, cluster.PowerLoss), Mode: "any",
-				Role: pick(draw, cluster.RoleLeader, cluster.RoleFollower), Group: 1 + draw.Below(uint64(s.Partitions)),
+				Role: pick(draw, schedule.RoleLeader, schedule.RoleFollower), Group: 1 + draw.Below(uint64(s.Partitions)),
 			})
 			return s
 		},
@@ -71,15 +73,15 @@ func wrongClockFirst(s *cluster.Schedule, draw *sim.Rand, at int64) (faults []cl
 // the end.
 func (v *verdict) ledByRightClocks(r *cluster.Result) {
 	wrong := map[uint64]bool{}
-	for _, m := range marks(r, cluster.MarkFault) {
+	for _, m := range marks(r, timeline.MarkFault) {
 		if strings.Contains(m.Text, "wall clock") {
 			for _, node := range m.Nodes {
 				wrong[node] = true
 			}
 		}
 	}
-	leaders := map[uint64]cluster.Mark{}
-	for _, m := range marks(r, cluster.MarkLeader) {
+	leaders := map[uint64]timeline.Mark{}
+	for _, m := range marks(r, timeline.MarkLeader) {
 		leaders[m.Group] = m
 	}
 	for _, group := range slices.Sorted(maps.Keys(leaders)) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/simtest"
 )
@@ -59,7 +60,7 @@ func TestFaultsAndTheClocksOfPrograms(t *testing.T) {
 		s := cluster.Defaults(1)
 		s.DurationNs, s.MachineClocks = int64(9*time.Second), !c.old
 		for i, kind := range c.kinds {
-			s.Faults = append(s.Faults, cluster.Fault{AtNs: int64(2+3*i) * 1e9, ForNs: 2e9, Kind: kind, Role: cluster.RoleAll, DriftPPM: 200_000})
+			s.Faults = append(s.Faults, cluster.Fault{AtNs: int64(2+3*i) * 1e9, ForNs: 2e9, Kind: kind, Role: schedule.RoleAll, DriftPPM: 200_000})
 		}
 		file := filepath.Join(t.TempDir(), "schedule.json")
 		if err := os.WriteFile(file, s.JSON(), 0o600); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/replicated"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
@@ -50,7 +51,7 @@ type load[S lockstep.State[C, R], C, R any] struct {
 	started  int
 	closing  bool
 	last     int // final reads without an answer
-	counts   cluster.OpCounts
+	counts   runs.OpCounts
 	reported map[string]bool
 	over     bool // the run has ended, so what programs do does not count any more
 
@@ -224,7 +225,7 @@ func (l *load[S, C, R]) Stuck() string {
 func (l *load[S, C, R]) Operations() []checker.Op { return nil }
 
 // Counts implements cluster.Counter.
-func (l *load[S, C, R]) Counts() cluster.OpCounts { return l.counts }
+func (l *load[S, C, R]) Counts() runs.OpCounts { return l.counts }
 
 // Judge implements cluster.Judge. It makes the final checks on each copy of the state.
 func (l *load[S, C, R]) Judge() []checker.Violation {

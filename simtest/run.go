@@ -13,7 +13,6 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/internal/replicated"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
 	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
@@ -117,7 +116,7 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 		},
 	}}
 	c.Simulate(&harness.Tool{
-		Registry: enginetools.Registry(r).Core(),
+		Registry: r.Tools(),
 		Command: func(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
 			return cli.Run(ctx, r, args, in, out, errs)
 		},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/input/flags"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -55,7 +56,7 @@ func (f *benchFlags) run(c *cobra.Command, r *explore.Registry, args []string) e
 	}
 	defer core.Interruptible(c)()
 	runtime.GOMAXPROCS(1)
-	explore.CollectRarely() // as in the workers of a sweep
+	coreexplore.CollectRarely() // as in the workers of a sweep
 	stop, err := flags.StartCPUProfile(f.profile)
 	if err != nil {
 		return core.BadInputf("--cpuprofile: %w", err)

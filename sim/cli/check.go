@@ -9,10 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
-	"github.com/lockstep-log/lockstep/sim/explore"
-	"github.com/lockstep-log/lockstep/sim/page"
-	"github.com/lockstep-log/lockstep/sim/story"
+	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/page"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // checked is the output of "sim check --json".
@@ -49,7 +50,7 @@ func newCheck() *cobra.Command {
 			code := checkCode(h, a)
 			if code == NothingProven {
 				a.Passed = false
-				a.Report.Violations = []checker.Violation{{Oracle: explore.NothingProven, Message: "no operation succeeded"}}
+				a.Report.Violations = []checker.Violation{{Oracle: coreexplore.NothingProven, Message: "no operation succeeded"}}
 			}
 			if a.Report.Violations == nil {
 				// An empty list is written as [] in JSON, and nil as null.
@@ -79,7 +80,7 @@ func newCheck() *cobra.Command {
 // historyPage returns an HTML page about the history of the clients' operations. It begins with the
 // explanation of the first violation, or with a summary if there is none.
 func historyPage(h *checker.History, a *checked) *page.Page {
-	s := story.FromHistory(h, a.Report.Violations)
+	s := enginestory.FromHistory(h, a.Report.Violations)
 	var text strings.Builder
 	if len(s.Violations) > 0 {
 		x := story.Explanation{Story: s, Violation: s.Violations[0], Others: len(s.Violations) - 1, Lines: 20}
@@ -128,13 +129,13 @@ func printCheck(w io.Writer, h *checker.History, a *checked) {
 	if len(a.Report.Violations) > 0 {
 		t = core.NewTable(w, "Violations")
 		for _, v := range a.Report.Violations {
-			t.Row(explore.Brief(v.String()))
+			t.Row(coreexplore.Brief(v.String()))
 		}
 		t.End()
 	}
 	t = core.NewTable(w, "Oracles")
 	for _, v := range a.Report.Verdicts {
-		said := explore.Verdict{Checked: v.Checked, InHistory: v.Checked, Violations: v.Violations}
+		said := coreexplore.Verdict{Checked: v.Checked, InHistory: v.Checked, Violations: v.Violations}
 		t.Row(v.Oracle, said.Text(), said.CheckedText())
 	}
 	t.End()

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
@@ -37,7 +38,7 @@ type crashResult struct {
 	Lost   uint64 `json:"lost"` // number of acknowledged records that were lost
 	WallNs int64  `json:"wallNs"`
 
-	Failures []explore.Failure `json:"failures,omitempty"`
+	Failures []coreexplore.Failure `json:"failures,omitempty"`
 }
 
 func newCrashPoints(r *explore.Registry) *cobra.Command {
@@ -146,7 +147,7 @@ func crashNames() []string {
 // returns all workloads. Workloads whose scenario is not in the registry are omitted.
 func (f *crashFlags) workloads(r *explore.Registry) ([]scenarios.CrashWorkload, error) {
 	all := slices.DeleteFunc(scenarios.CrashWorkloads(), func(w scenarios.CrashWorkload) bool {
-		_, err := r.Lookup(w.Scenario().Name)
+		_, err := r.Tools().Lookup(w.Scenario().Name)
 		return err != nil
 	})
 	if len(all) == 0 {
@@ -194,9 +195,9 @@ func (f *crashFlags) enumerate(c *cobra.Command, r *explore.Registry, w scenario
 }
 
 // shardOf returns the shard with the seeds 1, n+1, 2n+1 and so on.
-func shardOf(n uint64) explore.Shard {
+func shardOf(n uint64) coreexplore.Shard {
 	if n == 1 {
-		return explore.Shard{}
+		return coreexplore.Shard{}
 	}
-	return explore.Shard{Index: 1, Of: n}
+	return coreexplore.Shard{Index: 1, Of: n}
 }

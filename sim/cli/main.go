@@ -9,10 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/buildinfo"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
 	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -25,12 +23,6 @@ const (
 	NothingProven    = core.NothingProven
 	Interrupted      = core.Interrupted
 )
-
-// Program is the beginning of the shell commands that the output shows, if it is not this binary. Package
-// simtest sets it, because its users run a test.
-var Program string
-
-func init() { core.Program = &Program }
 
 // Main runs the command line of this process and returns its exit code.
 func Main(r explore.Registry) int {
@@ -45,10 +37,8 @@ func Main(r explore.Registry) int {
 
 // Run runs a command line and returns its exit code.
 func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, out, errs io.Writer) int {
-	registry := enginetools.Registry(r).Core()
-	registry.GoTest = func(test coreexplore.GoTest) ([]byte, error) { return r.Regression(test.Package, test.Found) }
 	tool := core.Tool{
-		Registry: registry, Version: buildinfo.Text(),
+		Registry: r.Tools(), Version: buildinfo.Text(),
 		Clusters: &core.Clusters{
 			Open: clusterfile.Open, OpenCovered: clusterfile.OpenCovered, Inherited: clusterfile.Inherited,
 			Known: clusterfile.KnownFiles, Accepted: clusterfile.Accepted,

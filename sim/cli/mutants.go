@@ -19,6 +19,7 @@ import (
 	"github.com/lockstep-log/lockstep/input/waiting"
 	"github.com/lockstep-log/lockstep/internal/shell"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
 )
 
@@ -138,7 +139,7 @@ func (f *mutantFlags) knownSeeds() (map[string]uint64, error) {
 func writeMutantsPage(file string, all []explore.Mutant, catches []*explore.Catch) error {
 	page, err := input.Page.Read(file)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		err = explore.WriteFile(file, func(w io.Writer) error {
+		err = coreexplore.WriteFile(file, func(w io.Writer) error {
 			_, err := w.Write(explore.MutantsPage(page, all, catches))
 			return err
 		})
@@ -163,7 +164,7 @@ func (f *mutantFlags) load(r *explore.Registry, module *explore.Module) (all, wa
 	known := make([]string, len(mutants))
 	for i, m := range mutants {
 		known[i] = m.ID
-		if _, err := r.Lookup(m.Scenario); err != nil {
+		if _, err := r.Tools().Lookup(m.Scenario); err != nil {
 			return nil, nil, core.BadInputf("%s: %w", m.File, err)
 		}
 	}
@@ -245,7 +246,7 @@ func others(c *explore.Catch) string {
 	case c.Found || len(c.Fired) == 0:
 		return ""
 	}
-	return " (reported instead by: " + explore.Counts(c.Fired) + ")"
+	return " (reported instead by: " + coreexplore.Counts(c.Fired) + ")"
 }
 
 func mutantsCode(catches []*explore.Catch) int {

@@ -6,8 +6,9 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/cli"
-	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
 func TestSweepMustReachRequiredProbes(t *testing.T) {
@@ -71,13 +72,13 @@ func TestRequiredProbesOfShardsAndAllScenarios(t *testing.T) {
 func TestListContainsTheProbes(t *testing.T) {
 	t.Parallel()
 	var got struct {
-		Probes []cluster.Probe `json:"probes"`
+		Probes []runs.Probe `json:"probes"`
 	}
 	r := run(t, t.TempDir(), "list", "--json")
 	if err := json.Unmarshal([]byte(r.out), &got); err != nil || r.code != cli.Passed {
 		t.Fatalf("code %d, %v", r.code, err)
 	}
-	for i, p := range cluster.Probes() {
+	for i, p := range probes.All() {
 		if i >= len(got.Probes) || got.Probes[i] != p {
 			t.Fatalf("probe %d is not listed as %+v", i, p)
 		}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cli"
@@ -23,25 +25,25 @@ type bank struct {
 	stuck bool
 }
 
-func (b *bank) Names() cluster.Names {
-	return cluster.Names{Machines: []string{"web", "db"}, Clients: []string{"customer"}}
+func (b *bank) Names() timeline.Names {
+	return timeline.Names{Machines: []string{"web", "db"}, Clients: []string{"customer"}}
 }
 
-func (b *bank) says(a netmodel.Addr, kind cluster.MarkKind, text string) {
-	b.Mark(cluster.Mark{Kind: kind, Node: uint64(a), Text: text})
+func (b *bank) says(a netmodel.Addr, kind timeline.MarkKind, text string) {
+	b.Mark(timeline.Mark{Kind: kind, Node: uint64(a), Text: text})
 }
 
 func (b *bank) Boot(node env.NodeID, _ env.Env) {
-	b.says(netmodel.Addr(node), cluster.MarkLogged, "2000/01/01 00:00:00 ready\n")
+	b.says(netmodel.Addr(node), timeline.MarkLogged, "2000/01/01 00:00:00 ready\n")
 }
 
 func (b *bank) Start() {
 	const customer = netmodel.ClientBase
 	for range 3 {
-		b.says(customer, cluster.MarkConnection, cluster.ConnectsTo+"web:80")
+		b.says(customer, timeline.MarkConnection, timeline.ConnectsTo+"web:80")
 	}
 	b.Kernel().After(1100*time.Millisecond, func() {
-		b.says(1, cluster.MarkConnection, "cannot connect to db:5432: connection refused")
+		b.says(1, timeline.MarkConnection, "cannot connect to db:5432: connection refused")
 	})
 	b.Kernel().After(2*time.Second, func() {
 		if !b.stuck {
@@ -58,7 +60,7 @@ func (b *bank) Tick(env.NodeID)          {}
 func (b *bank) Stuck() string            { return "customer has not ended" }
 func (b *bank) Goroutines() string       { return "customer: chan receive\n  bank.pay  bank.go:12" }
 func (b *bank) Operations() []checker.Op { return nil }
-func (b *bank) Counts() cluster.OpCounts { return cluster.OpCounts{OK: 1} }
+func (b *bank) Counts() runs.OpCounts    { return runs.OpCounts{OK: 1} }
 
 func (b *bank) Pending() int {
 	if b.stuck {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
@@ -21,7 +23,7 @@ func restless() cluster.Schedule {
 	s.HealNs, s.DurationNs = 1, int64(2*time.Second)
 	s.Faults = []cluster.Fault{
 		{AtNs: int64(time.Second), ForNs: int64(time.Second), Kind: cluster.Crash, Nodes: []uint64{2}},
-		{AtNs: int64(1500 * time.Millisecond), ForNs: int64(time.Second), Kind: cluster.Pause, Role: cluster.RoleLeader},
+		{AtNs: int64(1500 * time.Millisecond), ForNs: int64(time.Second), Kind: cluster.Pause, Role: schedule.RoleLeader},
 	}
 	return s
 }
@@ -55,7 +57,7 @@ func TestShrinkToStandardOutput(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "s.json", restless().JSON())
 	r := run(t, dir, "shrink", "s.json", "--runs", "4", "--workers", "1")
-	if _, err := cluster.ParseSchedule([]byte(r.out)); err != nil || r.code != cli.Passed || !strings.Contains(r.errors, explore.EndedRuns) {
+	if _, err := cluster.ParseSchedule([]byte(r.out)); err != nil || r.code != cli.Passed || !strings.Contains(r.errors, coreexplore.EndedRuns) {
 		t.Errorf("code %d, %v: %s%s", r.code, err, r.out, r.errors)
 	}
 	r = run(t, dir, "shrink", "s.json", "--runs", "4", "--json")

@@ -213,7 +213,7 @@ func (at *atlas) mayGoBack(h *view.Host) bool {
 func (at *atlas) chooseCore() []*view.Host {
 	c := at.c
 	core := slices.Clone(c.Present())
-	if c.Schedule.Heal != HealQuorum || !at.holdsQuorums(core) {
+	if c.Schedule.Heal != schedule.HealQuorum || !at.holdsQuorums(core) {
 		return core
 	}
 	at.logEnds = make([]uint64, len(c.Groups))

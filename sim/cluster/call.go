@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
@@ -46,7 +47,7 @@ type request struct {
 	failed func(error)
 	over   bool
 
-	attempt *Attempt // nil if nobody observes the run
+	attempt *runs.Attempt // nil if nobody observes the run
 }
 
 // forgetAsked is how long a request without an answer is kept. No client waits that long.
@@ -109,14 +110,14 @@ func (h *host) resetClients() {
 
 // call implements World.Call. It also returns the Attempt that the observer got, or nil if there is
 // no observer.
-func (c *Cluster) call(from int, to env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt {
+func (c *Cluster) call(from int, to env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *runs.Attempt {
 	return c.callAt(anyPort, from, to, bytes, invoke, failed)
 }
 
 func anyPort(*engine.Node) bool { return true }
 
 // callAt is like call, for a port at which a node that serves accepts requests only while open() returns true.
-func (c *Cluster) callAt(open func(*engine.Node) bool, from int, to env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt {
+func (c *Cluster) callAt(open func(*engine.Node) bool, from int, to env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *runs.Attempt {
 	addr, h := world.ClientAddr(from), c.hosts[to-1]
 	a := h.newRequest(addr, failed)
 	a.attempt = c.world.Attempt(from, to)

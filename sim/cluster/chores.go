@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -70,7 +71,7 @@ func (c *Cluster) expireRecords() {
 	if !s.Chores || !s.Managed || !retains || c.proof != "" || c.found.Failed() {
 		return
 	}
-	if c.command(metadata.AlterTopic{Name: Topic, Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: 1}}}) {
+	if c.command(metadata.AlterTopic{Name: clients.Topic, Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: 1}}}) {
 		c.awaitJobs(false)
 		c.awaitOverdue()
 	}

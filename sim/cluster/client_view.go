@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
@@ -30,15 +31,15 @@ func (s clientView) Until(budget time.Duration, cond func() bool) bool {
 
 func (s clientView) Schedule() *Schedule { return s.c.Schedule }
 
-func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
+func (s clientView) Send(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *runs.Attempt {
 	return s.send(anyPort, client, node, bytes, invoke, failed)
 }
 
-func (s clientView) SendKafka(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
+func (s clientView) SendKafka(client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *runs.Attempt {
 	return s.send((*engine.Node).KnowsCluster, client, node, bytes, invoke, failed)
 }
 
-func (s clientView) send(open func(*engine.Node) bool, client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *Attempt {
+func (s clientView) send(open func(*engine.Node) bool, client int, node env.NodeID, bytes int, invoke func(to clients.Node, reply func(int, func())), failed func(error)) *runs.Attempt {
 	s.c.judge.Searches.Asks(client, node)
 	return s.c.callAt(open, client, node, bytes, func(_ *engine.Node, reply func(int, func())) {
 		invoke(s.c.host(node).process.watched(), reply)

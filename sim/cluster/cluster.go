@@ -3,10 +3,8 @@ package cluster
 import (
 	"slices"
 
-	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
@@ -16,55 +14,6 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
-
-// Topic is the topic that the load of a simulated cluster uses.
-const Topic = clients.Topic
-
-// Options are the parameters of a run that are not part of its schedule. Only LiftNs and the
-// functions whose names begin with New change what happens in the run.
-type Options struct {
-	// Sink receives every recorded event, for a trace file.
-	Sink func(sim.Event)
-
-	// OnEvent receives every event that the oracles see, for a debug log. Its
-	// slices are valid only during the call.
-	OnEvent func(checker.Event)
-
-	// Observer receives details of the run that are shown to people, such as the requests of clients.
-	Observer Observer
-
-	// LiftNs ends all faults at this virtual time, counted from the start of the run. Later faults
-	// never begin. 0 means that the schedule alone decides.
-	LiftNs int64
-
-	// KeepHistory keeps the clients' operations in the Result if the run
-	// passes. A failed run always has them.
-	KeepHistory bool
-
-	// WithoutPorcupine skips the library porcupine, which checks linearizability again after our
-	// own check and takes about a twentieth of a run's time.
-	WithoutPorcupine bool
-
-	// NewWorkload makes the workload. If it is nil, the run uses NewLogLoad.
-	NewWorkload func(World) Workload
-
-	// NewMachine makes the state machine of each replica. If it is nil, the state machine is the
-	// log, and the final content of the log is compared with what the clients wrote and read.
-	NewMachine func(engine.MachineSpec) machine.StateMachine
-
-	// NewGuests is set if other programs run on the machines in place of nodes. It is used in place of
-	// NewWorkload.
-	NewGuests func(World) Guests
-
-	// network returns the network that a node uses instead of the simulated network n. Only tests
-	// set it.
-	network func(node env.NodeID, n env.Network) env.Network
-}
-
-// observation returns the options that are the same for all guests.
-func (o *Options) observation() runs.Options {
-	return runs.Options{Sink: o.Sink, OnEvent: o.OnEvent, Observer: o.Observer, LiftNs: o.LiftNs, KeepHistory: o.KeepHistory, WithoutPorcupine: o.WithoutPorcupine}
-}
 
 // Cluster is one run: engine nodes as the guest of a simulated world, and simulated clients.
 type Cluster struct {
@@ -123,7 +72,7 @@ func withHosts(w *world.World, o Options) *Cluster {
 }
 
 func newCluster(s Schedule, o Options) *Cluster {
-	c := withHosts(world.New(s, o.observation()), o)
+	c := withHosts(world.New(s, o.Observation()), o)
 	for n, h := range c.hosts {
 		h.machine.LimitDrift(leaseConfig(&s.Engine).DriftPPM)
 		if n < min(s.Engine.SmallNodes, s.Nodes) {

@@ -14,6 +14,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/test/simulated"
 )
@@ -22,7 +24,7 @@ import (
 func short(seed uint64) Schedule {
 	s := Defaults(seed)
 	s.DurationNs = int64(4 * time.Second)
-	s.Faults = []Fault{{AtNs: int64(1500 * time.Millisecond), ForNs: int64(time.Second), Kind: Crash, Role: RoleLeader}}
+	s.Faults = []Fault{{AtNs: int64(1500 * time.Millisecond), ForNs: int64(time.Second), Kind: Crash, Role: schedule.RoleLeader}}
 	return s
 }
 
@@ -207,8 +209,8 @@ func TestFailureKeepsTheHistory(t *testing.T) {
 func BenchmarkR1(b *testing.B) {
 	s := Defaults(1)
 	s.Faults = []Fault{
-		{AtNs: int64(15 * time.Second), ForNs: int64(3 * time.Second), Kind: Crash, Role: RoleLeader},
-		{AtNs: int64(35 * time.Second), ForNs: int64(5 * time.Second), Kind: Partition, Role: RoleLeader},
+		{AtNs: int64(15 * time.Second), ForNs: int64(3 * time.Second), Kind: Crash, Role: schedule.RoleLeader},
+		{AtNs: int64(35 * time.Second), ForNs: int64(5 * time.Second), Kind: Partition, Role: schedule.RoleLeader},
 	}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -238,7 +240,7 @@ func TestARunReportsItsProbes(t *testing.T) {
 		}
 	}
 	for name := range r.Probes {
-		if !slices.ContainsFunc(Probes(), func(p Probe) bool { return p.Name == name }) {
+		if !slices.ContainsFunc(probes.All(), func(p runs.Probe) bool { return p.Name == name }) {
 			t.Errorf("%s is not declared", name)
 		}
 	}

@@ -15,15 +15,12 @@ import (
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
 // million converts parts per million, and nanoseconds to milliseconds.
 const million = 1_000_000
-
-// Epoch is the time of day at which every run begins.
-var Epoch = world.Epoch
 
 // These intervals and timeouts of the engine are shorter than on real nodes, so that more happens in
 // a short run.
@@ -34,7 +31,7 @@ const (
 )
 
 // consumerSession returns the session timeout of the consumer protocol.
-func consumerSession(e *Engine) time.Duration {
+func consumerSession(e *schedule.Engine) time.Duration {
 	return cmp.Or(time.Duration(e.ConsumerSessionNs), 8*time.Second)
 }
 
@@ -134,7 +131,7 @@ func setLimits(cfg *engine.Config, limits map[string]int64) {
 	}
 }
 
-func leaseConfig(e *Engine) lease.Config {
+func leaseConfig(e *schedule.Engine) lease.Config {
 	if e.LeaseNs == 0 {
 		return lease.Config{}
 	}

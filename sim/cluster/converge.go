@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -35,7 +36,7 @@ func (c *Cluster) converge() bool {
 			return false
 		}
 		if !c.atlas.coreOvertaken() {
-			c.world.Mark(Mark{Kind: MarkCoreSettled})
+			c.world.Mark(timeline.Mark{Kind: timeline.MarkCoreSettled})
 			c.probes.Reach(probes.CoreSettled)
 		}
 		c.world.HealRest()
@@ -62,7 +63,7 @@ func (c *Cluster) converge() bool {
 	if c.Schedule.Managed && (!c.awaitBalance() || !c.operator.createLast() || !c.awaitBalance()) {
 		return false
 	}
-	c.world.Mark(Mark{Kind: MarkConverged})
+	c.world.Mark(timeline.Mark{Kind: timeline.MarkConverged})
 	for _, made := range c.operator.created {
 		c.judge.Placement.JudgeTopic(c.newest(), made.Creation)
 	}
@@ -82,7 +83,7 @@ func (c *Cluster) settle(who string) bool {
 	}
 	if proof := r.NotSettled(who, problem, c.operator.pending > 0); proof != "" {
 		c.proof = proof
-		c.world.Mark(Mark{Kind: MarkUnrecoverable, Text: proof})
+		c.world.Mark(timeline.Mark{Kind: timeline.MarkUnrecoverable, Text: proof})
 		return false
 	}
 	if overtime := r.Overtime(1); overtime == 0 || c.runOvertime(overtime, c.unsettled) != "" {
@@ -281,7 +282,7 @@ func (c *Cluster) awaitPreferred() {
 func (c *Cluster) restartAll() {
 	w := c.world
 	f, targets := &Fault{Kind: c.Schedule.Restart}, w.Present()
-	w.Mark(Mark{Kind: MarkFault, Text: "at last, " + w.Tell(schedule.Title, f, targets), Nodes: world.IDs(targets)})
+	w.Mark(timeline.Mark{Kind: timeline.MarkFault, Text: "at last, " + w.Tell(schedule.Title, f, targets), Nodes: world.IDs(targets)})
 	c.judge.InSync.LookAtAll()
 	w.Inflict(f, targets)
 	c.judge.Outages.Reassess()

@@ -18,7 +18,7 @@ import (
 // Covers reports whether the fault may damage this file, according to Fault.Area.
 func (*atlas) Covers(f *Fault, name string) bool {
 	area, _ := schedule.AreaOf(name)
-	return area != "" && (f.Area == "" || f.Area == AreaAny || f.Area == area || f.Area == AreaTail && area == AreaJournal)
+	return area != "" && (f.Area == "" || f.Area == schedule.AreaAny || f.Area == area || f.Area == schedule.AreaTail && area == schedule.AreaJournal)
 }
 
 // Sectors returns the sectors of a file that a fault may damage. It omits sectors that
@@ -34,17 +34,17 @@ func (at *atlas) Sectors(f *Fault, m *world.Machine, name string) []world.Sector
 	h := at.c.host(m.ID)
 	raw, _ := h.Disk().ReadRaw(name)
 	area, _ := schedule.AreaOf(name)
-	if area == AreaJournal && f.Kind != LostEntry && f.Kind != LostEnd && (f.Kind != BadRead || at.hasDamage(h, name, diskmodel.KindLostWrite, diskmodel.KindMisdirected)) {
+	if area == schedule.AreaJournal && f.Kind != LostEntry && f.Kind != LostEnd && (f.Kind != BadRead || at.hasDamage(h, name, diskmodel.KindLostWrite, diskmodel.KindMisdirected)) {
 		raw = raw[:min(int64(len(raw)), h.sealedEnd(name))]
 	}
-	if area == AreaJournal && f.Kind == LostEnd { // the head does not know of later growth, see the gaps of package journal
+	if area == schedule.AreaJournal && f.Kind == LostEnd { // the head does not know of later growth, see the gaps of package journal
 		raw = raw[:min(int64(len(raw)), at.c.Journals.FileBytes)]
 	}
 	if r := h.unreplicatedAt(name); r != nil {
 		raw = raw[:min(int64(len(raw)), detectableEnd(r, name))]
 	}
 	begin := 0
-	if f.Area == AreaTail {
+	if f.Area == schedule.AreaTail {
 		if begin = int(h.tailOf(name) / world.SectorBytes * world.SectorBytes); begin == 0 {
 			return nil
 		}
@@ -53,7 +53,7 @@ func (at *atlas) Sectors(f *Fault, m *world.Machine, name string) []world.Sector
 	if len(out) > 0 && h.unreplicatedAt(name) != nil {
 		out[len(out)-1].End = int64(len(raw))
 	}
-	if f.Kind == BadRead && area == AreaJournal {
+	if f.Kind == BadRead && area == schedule.AreaJournal {
 		next := int64(begin)
 		if len(out) > 0 {
 			next = out[len(out)-1].Off + world.SectorBytes
@@ -74,7 +74,7 @@ func (at *atlas) hasDamage(h *host, file string, kinds ...diskmodel.DamageKind) 
 // MayStray reports whether the next write to a file may be lost or misdirected.
 func (at *atlas) MayStray(f *Fault, m *world.Machine, name string) bool {
 	area, _ := schedule.AreaOf(name)
-	return at.Covers(f, name) && area != AreaJournal && (at.c.host(m.ID).unreplicatedAt(name) == nil || area == AreaIndex) && at.Allows(m, name)
+	return at.Covers(f, name) && area != schedule.AreaJournal && (at.c.host(m.ID).unreplicatedAt(name) == nil || area == schedule.AreaIndex) && at.Allows(m, name)
 }
 
 // Earlier returns the write that a fault of the journal loses or misdirects. A node can
@@ -82,7 +82,7 @@ func (at *atlas) MayStray(f *Fault, m *world.Machine, name string) bool {
 // was durable. So Earlier chooses the newest write that has such a proof. The very last write
 // has none, because nothing follows it. If the sectors with the proof may be unreadable, there is no write.
 func (at *atlas) Earlier(f *Fault, m *world.Machine) (write world.Extent, earlier bool) {
-	if f.Area != AreaJournal {
+	if f.Area != schedule.AreaJournal {
 		return write, false
 	}
 	h := at.c.host(m.ID)
@@ -107,7 +107,7 @@ func (h *host) proofUnreadable(file string, end int64) bool {
 // file. See sealedEnd for the proof.
 func (h *host) newestProven() (file string, batch journal.Item, ok bool) {
 	for _, name := range slices.Backward(h.Disk().Files()) {
-		if area, _ := schedule.AreaOf(name); area != AreaJournal {
+		if area, _ := schedule.AreaOf(name); area != schedule.AreaJournal {
 			continue
 		}
 		raw, _ := h.Disk().ReadRaw(name)
@@ -156,12 +156,12 @@ func detectableEnd(r *view.Replica, file string) int64 {
 	}
 	switch {
 	case file == dir+schedule.DurableEnd:
-		if damaged(func(area, name string) bool { return area == AreaSegment || name == file }) {
+		if damaged(func(area, name string) bool { return area == schedule.AreaSegment || name == file }) {
 			return 0
 		}
 		return maxBytes
-	case area != AreaSegment || noted.File == "" || file < noted.File:
-		if area == AreaSegment && (noted.File == "" || damaged(func(_, name string) bool { return name == dir+schedule.DurableEnd })) {
+	case area != schedule.AreaSegment || noted.File == "" || file < noted.File:
+		if area == schedule.AreaSegment && (noted.File == "" || damaged(func(_, name string) bool { return name == dir+schedule.DurableEnd })) {
 			return 0
 		}
 		return maxBytes
@@ -177,7 +177,7 @@ func (h *host) damaged(name, what string) env.GroupID {
 	area, group := schedule.AreaOf(name)
 	h.c.probes.ReachIf(what == "name lost", probes.NameTaken)
 	h.c.probes.ReachIf(what == "disk lost", probes.DiskLost)
-	h.c.probes.ReachIf(area == AreaJournal && (what == LostWrite || what == MisdirectedWrite), probes.JournalStrayed)
+	h.c.probes.ReachIf(area == schedule.AreaJournal && (what == LostWrite || what == MisdirectedWrite), probes.JournalStrayed)
 	h.Damage.Add(group)
 	h.repairs.damaged(group, h.Boots())
 	return group

@@ -23,7 +23,7 @@ func TestDamageStopsExcusing(t *testing.T) {
 		h.machine.StartUnlessDown()
 	}
 	loseJournalWrite := func(h *host, _ env.GroupID) {
-		h.c.world.Inflict(&Fault{Kind: schedule.LostWrite, Area: AreaJournal}, h.c.world.Machines[:1])
+		h.c.world.Inflict(&Fault{Kind: schedule.LostWrite, Area: schedule.AreaJournal}, h.c.world.Machines[:1])
 		h.machine.Crash()
 		h.machine.StartUnlessDown()
 	}

@@ -12,6 +12,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
@@ -21,9 +24,9 @@ func servesBefore(r *Result, node uint64, fromNs int64) bool {
 	serves := false
 	for _, m := range r.Timeline {
 		switch {
-		case m.Kind == MarkHealed:
+		case m.Kind == timeline.MarkHealed:
 			return serves
-		case m.Kind == MarkServes && m.Node == node && m.AtNs > fromNs:
+		case m.Kind == timeline.MarkServes && m.Node == node && m.AtNs > fromNs:
 			serves = true
 		}
 	}
@@ -68,7 +71,7 @@ func TestRotStrikesWhatIsSealed(t *testing.T) {
 		s.DurationNs = int64(4 * time.Second)
 		s.Workload.ProducesPerMinute = 120 // so few requests that the journal is sometimes idle
 		s.Faults = []Fault{
-			{AtNs: at, Kind: Rot, Nodes: []uint64{2}, Area: AreaJournal, Sectors: 10_000},
+			{AtNs: at, Kind: Rot, Nodes: []uint64{2}, Area: schedule.AreaJournal, Sectors: 10_000},
 			{AtNs: at + 1, ForNs: int64(50 * time.Millisecond), Kind: PowerLoss, Nodes: []uint64{2}, Mode: "all"},
 		}
 		r := run(t, s, Options{})
@@ -141,7 +144,7 @@ func TestDamageSparesAPartitionThatMoves(t *testing.T) {
 			s.Faults = []Fault{move, crash}
 			for _, ms := range test.damagesMs {
 				f := at(ms, 0)
-				f.Kind, f.Area, f.Nodes = LostWrite, AreaJournal, []uint64{3}
+				f.Kind, f.Area, f.Nodes = LostWrite, schedule.AreaJournal, []uint64{3}
 				s.Faults = append(s.Faults, f)
 			}
 			r := run(t, s, Options{})
@@ -170,7 +173,7 @@ func TestTheOnlyVoterOfTheMetadataIsUndamaged(t *testing.T) {
 			s.Managed, s.Replication, s.MinISR = true, 1, 1
 			s.DurationNs = int64(2500 * time.Millisecond)
 			damage, leave, crash := at(test.damageMs, 0), at(200, 0), at(1500, 50)
-			damage.Kind, damage.Area, damage.Nodes = LostWrite, AreaJournal, []uint64{2}
+			damage.Kind, damage.Area, damage.Nodes = LostWrite, schedule.AreaJournal, []uint64{2}
 			leave.Kind, leave.Nodes = Decommission, []uint64{1}
 			crash.Kind, crash.Nodes = Crash, []uint64{2}
 			s.Faults = []Fault{damage, leave, crash}
@@ -194,7 +197,7 @@ func TestTheNextOnlyVoterOfTheMetadataIsUndamaged(t *testing.T) {
 	first, second, damage, crash := at(100, 5800), at(1000, 5000), at(1400, 0), at(5500, 10)
 	first.Kind, first.Nodes = DrainNode, []uint64{3}
 	second.Kind, second.Nodes = DrainNode, []uint64{1}
-	damage.Kind, damage.Area, damage.Nodes = LostWrite, AreaJournal, []uint64{2}
+	damage.Kind, damage.Area, damage.Nodes = LostWrite, schedule.AreaJournal, []uint64{2}
 	crash.Kind, crash.Nodes = Crash, []uint64{2}
 	s.Faults = []Fault{first, second, damage, crash}
 	r := run(t, s, Options{})
@@ -337,7 +340,7 @@ func (p *appender) Stop(node env.NodeID) { p.Exit(node, nil) }
 
 func (p *appender) Tick(env.NodeID) { p.ticks++ }
 
-func (p *appender) Names() Names { return Names{Machines: []string{"machine"}} }
+func (p *appender) Names() timeline.Names { return timeline.Names{Machines: []string{"machine"}} }
 
 func (p *appender) Goroutines() string { return "" }
 
@@ -351,4 +354,4 @@ func (p *appender) Stuck() string { return "" }
 
 func (p *appender) Operations() []checker.Op { return nil }
 
-func (p *appender) Counts() (counts OpCounts) { return counts }
+func (p *appender) Counts() (counts runs.OpCounts) { return counts }

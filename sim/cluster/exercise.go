@@ -13,7 +13,9 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -40,7 +42,7 @@ type exercise struct {
 	groups  int      // how many names of consumer groups and transactional ids were used
 	open    *transaction
 	demands map[string]demands // by topic
-	ops     OpCounts
+	ops     runs.OpCounts
 	lost    int // acknowledged records that are lost without an excuse
 	excused int // those whose copies were destroyed
 }
@@ -60,7 +62,7 @@ type site struct {
 }
 
 func runExercise(s Schedule, o Options) *Result {
-	c := withHosts(world.New(s, o.observation()), o)
+	c := withHosts(world.New(s, o.Observation()), o)
 	c.probes = probes.New(len(c.hosts), c.clients(), nil)
 	c.judge = judge.New(c.known, c.found, c.probes, o.OnEvent)
 	x := &exercise{Cluster: c, ledger: judge.NewLedger(c.judge), demands: map[string]demands{}}
@@ -81,7 +83,7 @@ func runExercise(s Schedule, o Options) *Result {
 	r := c.world.Result(c.world.Report(checker.Report{}))
 	r.Unrecoverable = c.proof
 	r.Probes = c.probed(nil)
-	r.Metrics = Metrics{DataLoss: x.lost, ExcusedLoss: x.excused}
+	r.Metrics = runs.Metrics{DataLoss: x.lost, ExcusedLoss: x.excused}
 	r.Concerned = []string{
 		judge.OracleRecordsKept, judge.OracleLeaderEpochs, judge.OracleProducerIDs, judge.OracleStaysAborted,
 		judge.OracleMinISRKept,
@@ -96,10 +98,10 @@ func (x *exercise) enter() {
 	w.Load.Boot = x.boot
 	w.Load.Begin = x.tryAnything
 	w.Load.Recover = x.finish
-	w.Load.Counts = func() OpCounts { return x.ops }
-	w.Load.Names = func() Names { return Names{} }
+	w.Load.Counts = func() runs.OpCounts { return x.ops }
+	w.Load.Names = func() timeline.Names { return timeline.Names{} }
 	x.watchCalls(&w.Watch)
-	w.Watch.Damaged = func(m *world.Machine, file, what string, mark *Mark) {
+	w.Watch.Damaged = func(m *world.Machine, file, what string, mark *timeline.Mark) {
 		s := x.sites[m.ID-1]
 		mark.Group = uint64(s.damaged(file, what))
 		s.struck = s.struck || (file != "" && env.GroupID(mark.Group) <= view.MetadataGroup)
@@ -254,7 +256,7 @@ func (t exerciseTracer) Trace(e env.Event) {
 	case e.Kind == env.EventBooted:
 		t.p.Announced = e.Incarnation()
 	case e.Kind == env.EventFenced:
-		x.world.Mark(Mark{Kind: MarkFenced, Node: uint64(s.ID), Group: uint64(e.Group), Text: e.Text})
+		x.world.Mark(timeline.Mark{Kind: timeline.MarkFenced, Node: uint64(s.ID), Group: uint64(e.Group), Text: e.Text})
 	}
 }
 
@@ -320,7 +322,7 @@ func (x *exercise) await(limit time.Duration, condition func() bool) bool {
 
 // tell adds something that the operator does to the timeline.
 func (x *exercise) tell(format string, args ...any) {
-	x.world.Mark(Mark{Kind: MarkLogged, Text: "the operator " + fmt.Sprintf(format, args...)})
+	x.world.Mark(timeline.Mark{Kind: timeline.MarkLogged, Text: "the operator " + fmt.Sprintf(format, args...)})
 }
 
 // ask sends a request of the operator to a node, and waits for the answer. It reports whether one has come.

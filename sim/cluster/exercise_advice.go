@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -132,7 +133,7 @@ func (x *exercise) tendMetadata(plan *engine.RecoveryPlan) {
 	case plan.TakeOver != 0 && x.recoverCluster([]*site{x.sites[plan.TakeOver-1]}):
 	case !x.recoverCluster(x.members()):
 		x.proof = "faults have destroyed the metadata on all nodes that are left"
-		x.world.Mark(Mark{Kind: MarkUnrecoverable, Text: x.proof})
+		x.world.Mark(timeline.Mark{Kind: timeline.MarkUnrecoverable, Text: x.proof})
 	}
 }
 

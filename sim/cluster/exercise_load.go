@@ -15,6 +15,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -110,7 +111,7 @@ func (x *exercise) finish() {
 	if !x.mend("after a restart of all nodes") {
 		return
 	}
-	x.world.Mark(Mark{Kind: MarkConverged})
+	x.world.Mark(timeline.Mark{Kind: timeline.MarkConverged})
 	x.judgeRecords()
 	x.saved = true
 	lacking := func(p *metadata.Partition) bool { return x.incomplete(p) != "" }

@@ -12,6 +12,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
@@ -43,16 +45,16 @@ func TestACrashStrikesAtTheChosenOperation(t *testing.T) {
 	shorttest.Skip(t)
 	ends := map[int64]bool{}
 	for nth := 1; nth <= 12; nth++ {
-		for _, on := range []string{OnIO, OnSync} {
+		for _, on := range []string{schedule.OnIO, schedule.OnSync} {
 			f := at(2000, 200)
 			f.Kind, f.Nodes, f.On, f.Nth = Crash, []uint64{2}, on, nth
 			again := at(2001, 200)
-			again.Kind, again.Nodes, again.On, again.Nth, again.Mode = PowerLoss, []uint64{2}, OnRecoveryIO, nth, "torn"
+			again.Kind, again.Nodes, again.On, again.Nth, again.Mode = PowerLoss, []uint64{2}, schedule.OnRecoveryIO, nth, "torn"
 			r := under(t, f, again)
 			if r.Counters["crashes"] != 1 {
 				t.Fatalf("%s %d: %d crashes", on, nth, r.Counters["crashes"])
 			}
-			i := slices.IndexFunc(r.Timeline, func(m Mark) bool { return m.Kind == MarkFault })
+			i := slices.IndexFunc(r.Timeline, func(m timeline.Mark) bool { return m.Kind == timeline.MarkFault })
 			ends[r.Timeline[i].AtNs] = true
 		}
 	}
@@ -67,7 +69,7 @@ func TestANodeRefusesAnothersDisk(t *testing.T) {
 	r := under(t, f)
 	refused := 0
 	for _, m := range r.Timeline {
-		if m.Kind == MarkStopped && strings.Contains(m.Text, "belongs to another node") {
+		if m.Kind == timeline.MarkStopped && strings.Contains(m.Text, "belongs to another node") {
 			refused++
 		}
 	}
@@ -91,11 +93,11 @@ func TestRolesFindTheirNodes(t *testing.T) {
 	}
 	c.host(down.ID).machine.Crash()
 	for role, check := range map[string]func(found []*view.Host) bool{
-		RoleLongestLog: func(found []*view.Host) bool { return len(found) == 1 && found[0] == g.Members[3].Host },
-		RoleShortestLog: func(found []*view.Host) bool {
+		schedule.RoleLongestLog: func(found []*view.Host) bool { return len(found) == 1 && found[0] == g.Members[3].Host },
+		schedule.RoleShortestLog: func(found []*view.Host) bool {
 			return len(found) == 1 && found[0].ID != g.Members[3].Host.ID && found[0].Process != nil
 		},
-		RoleISRFollower: func(found []*view.Host) bool { return len(found) == 1 && found[0] != leader && found[0].Process != nil },
+		schedule.RoleISRFollower: func(found []*view.Host) bool { return len(found) == 1 && found[0] != leader && found[0].Process != nil },
 	} {
 		if found := c.inRole(&Fault{Role: role}); !check(found) {
 			t.Errorf("%s: nodes %v", role, world.IDs(c.machinesOf(found)))
@@ -140,7 +142,7 @@ func TestAResetBreaksClientConnections(t *testing.T) {
 	s.Workload.ProducesPerMinute = 60_000
 	for i := range int64(40) {
 		f := at(2000+i, 0)
-		f.Kind, f.Role, f.Clients = Reset, RoleLeader, true
+		f.Kind, f.Role, f.Clients = Reset, schedule.RoleLeader, true
 		s.Faults = append(s.Faults, f)
 	}
 	r := run(t, s, Options{})
@@ -178,10 +180,10 @@ func TestAResetFailsPendingRequests(t *testing.T) {
 func TestOneFaultDoesNotUndoAnother(t *testing.T) {
 	for kind, struck := range map[string]string{FailSync: "selfStops", LostWrite: "damages"} {
 		long, brief := at(2000, 8000), at(2500, 0)
-		long.Kind, long.Nodes, long.Area = kind, []uint64{2}, AreaSegment
-		brief.Kind, brief.Nodes, brief.Area = kind, []uint64{2}, AreaIndex
+		long.Kind, long.Nodes, long.Area = kind, []uint64{2}, schedule.AreaSegment
+		brief.Kind, brief.Nodes, brief.Area = kind, []uint64{2}, schedule.AreaIndex
 		if kind == FailSync {
-			long.On, long.Nth = OnSync, 40
+			long.On, long.Nth = schedule.OnSync, 40
 		}
 		s := Defaults(11)
 		s.DurationNs = int64(11 * time.Second)
@@ -209,7 +211,7 @@ func TestDiskFaultsStayWithTheMachine(t *testing.T) {
 	mustPass(t, r)
 	served := int64(0)
 	for _, m := range r.Timeline {
-		if m.Kind == MarkServes && m.Node == 1 {
+		if m.Kind == timeline.MarkServes && m.Node == 1 {
 			served = m.AtNs
 		}
 	}
@@ -221,12 +223,12 @@ func TestDiskFaultsStayWithTheMachine(t *testing.T) {
 func TestFaultsWithoutAnEffectAreRefused(t *testing.T) {
 	for want, f := range map[string]Fault{
 		"faults[0].nodes: a node is listed twice":                                                              {Kind: Crash, Nodes: []uint64{2, 1, 2}},
-		"faults[0].nodes: a swap needs at least two nodes":                                                     {Kind: SwapDisks, Role: RoleLeader},
-		"faults[0].on: a fault of this kind is injected into all targets at once and cannot wait for an event": {Kind: Ring, Role: RoleAll, On: OnWrite},
-		"faults[0].bytesPerSecond: 0 means no limit, so the fault has no effect":                               {Kind: ThrottleDisk, Role: RoleAll},
-		"faults[0].driftPPM: 0 means no drift, so the fault has no effect":                                     {Kind: Drift, Role: RoleAll},
-		"faults[0].area: only bad-read can damage the end of the journal":                                      {Kind: Rot, Role: RoleAll, Area: AreaTail},
-		"faults[0].periodNs: 0 is not within 10000000 to 86400000000000":                                       {Kind: Flap, Role: RoleAll},
+		"faults[0].nodes: a swap needs at least two nodes":                                                     {Kind: SwapDisks, Role: schedule.RoleLeader},
+		"faults[0].on: a fault of this kind is injected into all targets at once and cannot wait for an event": {Kind: Ring, Role: schedule.RoleAll, On: schedule.OnWrite},
+		"faults[0].bytesPerSecond: 0 means no limit, so the fault has no effect":                               {Kind: ThrottleDisk, Role: schedule.RoleAll},
+		"faults[0].driftPPM: 0 means no drift, so the fault has no effect":                                     {Kind: Drift, Role: schedule.RoleAll},
+		"faults[0].area: only bad-read can damage the end of the journal":                                      {Kind: Rot, Role: schedule.RoleAll, Area: schedule.AreaTail},
+		"faults[0].periodNs: 0 is not within 10000000 to 86400000000000":                                       {Kind: Flap, Role: schedule.RoleAll},
 	} {
 		s := Defaults(1)
 		s.Faults = []Fault{f}

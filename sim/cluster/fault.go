@@ -6,57 +6,6 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
-// The kinds of faults. docs/reference/schedule.md describes them.
-const (
-	Crash            = schedule.Crash
-	PowerLoss        = schedule.PowerLoss
-	Stop             = schedule.Stop
-	BatchLimit       = schedule.BatchLimit
-	FrameLimit       = schedule.FrameLimit
-	Pause            = schedule.Pause
-	Suspend          = schedule.Suspend
-	Partition        = schedule.Partition
-	OneWay           = schedule.OneWay
-	ClientCut        = schedule.ClientCut
-	Degrade          = schedule.Degrade
-	Ring             = schedule.Ring
-	Bridge           = schedule.Bridge
-	Flap             = schedule.Flap
-	Reset            = schedule.Reset
-	Silence          = schedule.Silence
-	Clog             = schedule.Clog
-	SlowDisk         = schedule.SlowDisk
-	FailSync         = schedule.FailSync
-	SyncErrors       = schedule.SyncErrors
-	ThrottleDisk     = schedule.ThrottleDisk
-	StallDisk        = schedule.StallDisk
-	FullDisk         = schedule.FullDisk
-	Shortage         = schedule.Shortage
-	BadRead          = schedule.BadRead
-	Rot              = schedule.Rot
-	MisdirectedWrite = schedule.MisdirectedWrite
-	LostWrite        = schedule.LostWrite
-	LostEntry        = schedule.LostEntry
-	LostEnd          = schedule.LostEnd
-	LostDisk         = schedule.LostDisk
-	OldCopy          = schedule.OldCopy
-	SwapDisks        = schedule.SwapDisks
-	WallJump         = schedule.WallJump
-	Drift            = schedule.Drift
-	Freeze           = schedule.Freeze
-	TransferLeader   = schedule.TransferLeader
-	CreateTopic      = schedule.CreateTopic
-	AddPartitions    = schedule.AddPartitions
-	AlterTopic       = schedule.AlterTopic
-	Reassign         = schedule.Reassign
-	JoinNode         = schedule.JoinNode
-	DrainNode        = schedule.DrainNode
-	Decommission     = schedule.Decommission
-	GiveUp           = schedule.GiveUp
-	TakeOver         = schedule.TakeOver
-	LoseNode         = schedule.LoseNode
-)
-
 // kind says what faults of one kind do, like world.Kind.
 type kind struct {
 	begin, end func(f *Fault, targets []*host)

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -63,7 +64,7 @@ func (c *Cluster) endOldCopy(f *Fault, targets []*host) {
 			continue
 		}
 		if h.old.backup = nil; !c.atlas.mayGoBack(h.Host) {
-			c.world.Mark(Mark{Kind: MarkDamage, Node: uint64(h.ID), Text: fmt.Sprintf("node %d keeps its disk, because the atlas allows no old copy", h.ID)})
+			c.world.Mark(timeline.Mark{Kind: timeline.MarkDamage, Node: uint64(h.ID), Text: fmt.Sprintf("node %d keeps its disk, because the atlas allows no old copy", h.ID)})
 			continue
 		}
 		c.world.LoseDisk(h.machine, nil, "old copy restored")

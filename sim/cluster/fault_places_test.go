@@ -34,7 +34,7 @@ func TestSlowPlaces(t *testing.T) {
 	writes := func(sharePPM uint64) (n int) {
 		s := cluster.Defaults(1)
 		s.DurationNs = int64(2 * time.Second)
-		s.Faults = []cluster.Fault{{Kind: cluster.SlowDisk, Role: cluster.RoleAll, ForNs: s.DurationNs, LatencyNs: int64(100 * time.Millisecond), SlowPPM: sharePPM}}
+		s.Faults = []cluster.Fault{{Kind: cluster.SlowDisk, Role: schedule.RoleAll, ForNs: s.DurationNs, LatencyNs: int64(100 * time.Millisecond), SlowPPM: sharePPM}}
 		_, err := cluster.Run(s, cluster.Options{OnEvent: func(e checker.Event) {
 			if e.Kind == checker.EventPersisted {
 				n++

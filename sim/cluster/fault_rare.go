@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // eventClass is what two events have in common if they count as the same for the trigger OnRare.
@@ -20,7 +21,7 @@ type eventClass struct {
 
 // awaitRare is called when the load begins. Events are counted only if a fault waits for a rare one.
 func (t *tracker) awaitRare() {
-	if slices.ContainsFunc(t.c.Schedule.Faults, func(f Fault) bool { return f.On == OnRare }) {
+	if slices.ContainsFunc(t.c.Schedule.Faults, func(f Fault) bool { return f.On == schedule.OnRare }) {
 		t.occurrences = map[eventClass]uint{}
 	}
 }
@@ -46,6 +47,6 @@ func (p *process) noteRare(e *env.Event) {
 	}
 	c.tracker.occurrences[class]++
 	if bits.OnesCount(c.tracker.occurrences[class]) == 1 {
-		p.host.machine.Trigger(OnRare)
+		p.host.machine.Trigger(schedule.OnRare)
 	}
 }

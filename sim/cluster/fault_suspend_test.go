@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -13,7 +14,7 @@ func TestSuspendIsPauseAndFreeze(t *testing.T) {
 		var faults []Fault
 		for _, kind := range kinds {
 			f := at(2000, 2500)
-			f.Kind, f.Role = kind, RoleLeader
+			f.Kind, f.Role = kind, schedule.RoleLeader
 			faults = append(faults, f)
 		}
 		return traced(t, faults...)

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -22,13 +23,13 @@ func (c *Cluster) inRole(f *Fault) []*view.Host {
 	leader := g.LeaderHost()
 	count := max(f.Count, 1)
 	switch f.Role {
-	case RoleFollower:
+	case schedule.RoleFollower:
 		return first(count, c.followers(g, leader, uint64(f.AtNs)))
-	case RoleISRFollower:
+	case schedule.RoleISRFollower:
 		return first(count, c.inSyncFollowers(g, leader, uint64(f.AtNs)))
-	case RoleLongestLog:
+	case schedule.RoleLongestLog:
 		return first(count, byLog(g, func(a, b *view.Replica) int { return cmp.Compare(b.Truth.End, a.Truth.End) }))
-	case RoleShortestLog:
+	case schedule.RoleShortestLog:
 		return first(count, byLog(g, func(a, b *view.Replica) int { return cmp.Compare(a.Truth.End, b.Truth.End) }))
 	}
 	if leader == nil {
@@ -88,10 +89,10 @@ func (c *Cluster) followers(g *view.Group, leader *view.Host, key uint64) []*vie
 // stepped is called after each operation that changes the disk, while faults wait for events on the host.
 func (h *host) stepped(s diskmodel.Step) {
 	if strings.HasPrefix(path.Base(s.Name), ship.Prefix) {
-		h.machine.Trigger(OnStageIO)
+		h.machine.Trigger(schedule.OnStageIO)
 	}
 	if h.process != nil && len(h.process.staged) > 0 {
-		h.machine.Trigger(OnInstallIO)
+		h.machine.Trigger(schedule.OnInstallIO)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -57,11 +58,11 @@ func TestEveryKindOfFaultIsSurvived(t *testing.T) {
 		}
 		t.Run(kind, func(t *testing.T) {
 			f := at(2000, 2500)
-			f.Kind, f.Role = kind, RoleLeader
+			f.Kind, f.Role = kind, schedule.RoleLeader
 			if draw := schedule.KindOf(kind).Draw; draw != nil {
 				draw(&f, sim.NewRand(11, "test", 0))
 			}
-			f.LatencyNs, f.LossPPM, f.Direction = int64(20*time.Millisecond), 100_000, DirectionOut
+			f.LatencyNs, f.LossPPM, f.Direction = int64(20*time.Millisecond), 100_000, schedule.DirectionOut
 			f.PeriodNs, f.BytesPerSecond, f.DriftPPM = int64(100*time.Millisecond), 200_000, 500
 			r, trace := traced(t, f)
 			if r.Faults[kind] != 1 {
@@ -85,7 +86,7 @@ func TestKindsEndWhenNodesAreHealed(t *testing.T) {
 			s := Defaults(11)
 			s.DurationNs = int64(3 * time.Second)
 			f := at(2000, 60_000)
-			f.Kind, f.Role = k.Name, RoleLeader
+			f.Kind, f.Role = k.Name, schedule.RoleLeader
 			if k.Draw != nil {
 				k.Draw(&f, sim.NewRand(11, "test", 0))
 			}
@@ -111,7 +112,7 @@ func TestOverlappingCrashesRestartOnce(t *testing.T) {
 	r := under(t, a, b)
 	var served []int64
 	for _, m := range r.Timeline {
-		if m.Kind == MarkServes && m.Node == 1 {
+		if m.Kind == timeline.MarkServes && m.Node == 1 {
 			served = append(served, m.AtNs/int64(time.Millisecond))
 		}
 	}
@@ -139,12 +140,12 @@ func TestAPausedNodeDoesNothing(t *testing.T) {
 
 func TestAFaultOnAWriteStrikesAtTheWrite(t *testing.T) {
 	f := at(2000, 500)
-	f.Kind, f.Nodes, f.On, f.DelayNs, f.Mode = PowerLoss, []uint64{3}, OnWrite, int64(500*time.Microsecond), "all"
+	f.Kind, f.Nodes, f.On, f.DelayNs, f.Mode = PowerLoss, []uint64{3}, schedule.OnWrite, int64(500*time.Microsecond), "all"
 	losses, lost := uint64(0), uint64(0)
 	for seed := range uint64(6) { // in some of the runs, the write is already synced
 		s := Defaults(seed)
 		s.DurationNs = int64(5 * time.Second)
-		s.Disk = Disk{WriteNs: int64(20 * time.Microsecond), SyncNs: int64(time.Millisecond)}
+		s.Disk = schedule.Disk{WriteNs: int64(20 * time.Microsecond), SyncNs: int64(time.Millisecond)}
 		s.Faults = []Fault{f}
 		r := run(t, s, Options{})
 		mustPass(t, r)
@@ -158,9 +159,9 @@ func TestAFaultOnAWriteStrikesAtTheWrite(t *testing.T) {
 
 func TestAMinorityLeaderAcknowledgesNothing(t *testing.T) {
 	f := at(2000, 4000)
-	f.Kind, f.Role = Partition, RoleLeader
+	f.Kind, f.Role = Partition, schedule.RoleLeader
 	r := under(t, f)
-	i := slices.IndexFunc(r.Timeline, func(m Mark) bool { return m.Kind == MarkFault })
+	i := slices.IndexFunc(r.Timeline, func(m timeline.Mark) bool { return m.Kind == timeline.MarkFault })
 	cut := r.Timeline[i]
 	for _, op := range r.History.Ops {
 		if op.Kind == checker.Produce && op.Outcome == checker.OK && op.Node == cut.Nodes[0] && op.CallNs > cut.AtNs && op.ReturnNs < cut.AtNs+f.ForNs {
@@ -203,7 +204,7 @@ func TestAStrayedJournalWriteIsNoticed(t *testing.T) {
 	for _, kind := range []string{LostWrite, MisdirectedWrite} {
 		for _, ms := range []int64{3000, 4100, 5300} {
 			stray, crash := at(ms, 0), at(ms+1, 200)
-			stray.Kind, stray.Nodes, stray.Area = kind, []uint64{2}, AreaJournal
+			stray.Kind, stray.Nodes, stray.Area = kind, []uint64{2}, schedule.AreaJournal
 			crash.Kind, crash.Nodes = Crash, []uint64{2}
 			r := under(t, stray, crash)
 			if r.Probes[probes.JournalStrayed.Name()] != 1 || r.Probes[probes.ReplicaFenced.Name()] == 0 {
@@ -223,7 +224,7 @@ func TestLaterJournalFilesAreAProof(t *testing.T) {
 	s.Engine.CheckpointBytes, s.Workload.ProducesPerMinute = 4<<20, 6000
 	c := afterLoad(t, s)
 	h := c.hosts[0]
-	files := slices.DeleteFunc(h.Disk().Files(), func(name string) bool { area, _ := schedule.AreaOf(name); return area != AreaJournal })
+	files := slices.DeleteFunc(h.Disk().Files(), func(name string) bool { area, _ := schedule.AreaOf(name); return area != schedule.AreaJournal })
 	if len(files) < 3 {
 		t.Fatalf("the journal has only the files %v", files)
 	}
@@ -245,7 +246,7 @@ func TestLaterJournalFilesAreAProof(t *testing.T) {
 // and the installation.
 func TestFaultsStrikeFetchedSnapshots(t *testing.T) {
 	shorttest.Skip(t)
-	for on, want := range map[string]probes.ID{OnStageIO: probes.DiedFetching, OnInstallIO: probes.DiedInstalling} {
+	for on, want := range map[string]probes.ID{schedule.OnStageIO: probes.DiedFetching, schedule.OnInstallIO: probes.DiedInstalling} {
 		s := Defaults(5)
 		s.DurationNs = int64(20 * time.Second)
 		s.Engine.JournalFileBytes, s.Engine.JournalRetainBytes, s.Engine.CheckpointBytes = 64<<10, 1, 4<<10

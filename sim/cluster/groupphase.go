@@ -16,7 +16,7 @@ import (
 // TransferLeader and Reassign affect the group that Fault.Group selects. An operation on topics and
 // the joining of a node affect the metadata group. Any other fault affects each group that has a
 // replica on one of the targets.
-func (t *tracker) phasesStruck(f *Fault, targets []*host) (all PhaseSet) {
+func (t *tracker) phasesStruck(f *Fault, targets []*host) (all runs.PhaseSet) {
 	c := t.c
 	switch {
 	case f.Kind == TransferLeader || f.Kind == Reassign:

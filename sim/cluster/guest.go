@@ -4,6 +4,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
@@ -16,7 +17,7 @@ type Guests interface {
 	Workload
 
 	// Names returns the names of the machines so far. A name never changes.
-	Names() Names
+	Names() timeline.Names
 	// Goroutines says where the goroutines of the programs wait. It is called if they do not end.
 	Goroutines() string
 	// Boot is called when a process begins on a machine. The process uses the clock and the disk in e, which
@@ -63,7 +64,7 @@ func runGuests(s Schedule, o Options) (*Result, error) {
 			return ""
 		}
 		return guests{c, g}
-	})(s, o.observation())
+	})(s, o.Observation())
 	if err != nil {
 		return nil, err
 	}
@@ -111,4 +112,4 @@ func (w World) Net() *netmodel.Net { return w.c.world.Net }
 func (w World) Record(node netmodel.Addr, what uint64, b []byte) { w.c.world.Record(node, what, b) }
 
 // Mark adds something that a program has done to the timeline of the run.
-func (w World) Mark(m Mark) { w.c.world.Log(m) }
+func (w World) Mark(m timeline.Mark) { w.c.world.Log(m) }

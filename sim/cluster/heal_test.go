@@ -17,6 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -26,7 +27,7 @@ func quorum(seed uint64, nodes int) Schedule {
 	s := Defaults(seed)
 	s.Nodes, s.Partitions, s.Replication, s.MinISR = nodes, 3, 3, 2
 	s.DurationNs = int64(3 * time.Second)
-	s.Heal = HealQuorum
+	s.Heal = schedule.HealQuorum
 	return s
 }
 
@@ -39,20 +40,20 @@ func TestAQuorumGoesOnWhileTheRestIsBroken(t *testing.T) {
 		if r.Probes[probes.CoreSettled.Name()] != 1 {
 			t.Errorf("seed %d: probes %v", seed, r.Probes)
 		}
-		var order []MarkKind
+		var order []timeline.MarkKind
 		for _, m := range r.Timeline {
 			switch m.Kind {
-			case MarkHealed:
+			case timeline.MarkHealed:
 				if m.Text != "" {
 					ways[strings.Join(strings.Fields(strings.Split(m.Text, ",")[0])[2:], " ")] = true
 				}
 				order = append(order, m.Kind)
-			case MarkCoreSettled, MarkRestHealed, MarkConverged:
+			case timeline.MarkCoreSettled, timeline.MarkRestHealed, timeline.MarkConverged:
 				order = append(order, m.Kind)
 			default:
 			}
 		}
-		if want := []MarkKind{MarkHealed, MarkCoreSettled, MarkRestHealed, MarkConverged}; !slices.Equal(order, want) {
+		if want := []timeline.MarkKind{timeline.MarkHealed, timeline.MarkCoreSettled, timeline.MarkRestHealed, timeline.MarkConverged}; !slices.Equal(order, want) {
 			t.Errorf("seed %d: marks %v", seed, order)
 		}
 	}
@@ -223,12 +224,12 @@ func TestDamageStrikesItsArea(t *testing.T) {
 		// Index files are never synced, so they have no durable bytes that could rot. A checkpoint
 		// is written in a single write that fills its file, so the file has no other place for a
 		// misdirected write.
-		Rot:              {AreaJournal, AreaSegment, AreaCheckpoint},
-		BadRead:          {AreaSegment, AreaCheckpoint},
-		LostEntry:        {AreaJournal, AreaSegment, AreaIndex, AreaCheckpoint},
-		LostEnd:          {AreaJournal, AreaSegment, AreaCheckpoint},
-		LostWrite:        {AreaSegment, AreaIndex, AreaCheckpoint},
-		MisdirectedWrite: {AreaSegment},
+		Rot:              {schedule.AreaJournal, schedule.AreaSegment, schedule.AreaCheckpoint},
+		BadRead:          {schedule.AreaSegment, schedule.AreaCheckpoint},
+		LostEntry:        {schedule.AreaJournal, schedule.AreaSegment, schedule.AreaIndex, schedule.AreaCheckpoint},
+		LostEnd:          {schedule.AreaJournal, schedule.AreaSegment, schedule.AreaCheckpoint},
+		LostWrite:        {schedule.AreaSegment, schedule.AreaIndex, schedule.AreaCheckpoint},
+		MisdirectedWrite: {schedule.AreaSegment},
 	} {
 		for _, area := range areas {
 			t.Run(kind+" "+area, func(t *testing.T) {
@@ -245,7 +246,7 @@ func TestDamageStrikesItsArea(t *testing.T) {
 				mustPass(t, r)
 				struck := 0
 				for _, m := range r.Timeline {
-					if m.Kind == MarkDamage {
+					if m.Kind == timeline.MarkDamage {
 						struck++
 						if got, _ := schedule.AreaOf(strings.Fields(m.Text)[slices.Index(strings.Fields(m.Text), "in")+1]); got != area {
 							t.Errorf("%s is of area %q", m.Text, got)
@@ -350,7 +351,7 @@ func TestDamageInDifferentPlacesIsNoProofOfLoss(t *testing.T) {
 	c := afterLoad(t, s)
 	segment := ""
 	for _, name := range c.hosts[0].Disk().Files() {
-		if area, _ := schedule.AreaOf(name); area == AreaSegment {
+		if area, _ := schedule.AreaOf(name); area == schedule.AreaSegment {
 			segment = name
 			break
 		}
@@ -410,7 +411,7 @@ func TestRepairsOfTheMetadataAreReported(t *testing.T) {
 		s.Managed, s.Partitions, s.DurationNs = true, 1, int64(4*time.Second)
 		s.Engine.ScrubBytesPerSecond = 1 << 20
 		f := at(2000, 0)
-		f.Kind, f.Area, f.Nodes, f.Sectors = Rot, AreaCheckpoint, []uint64{2}, 1
+		f.Kind, f.Area, f.Nodes, f.Sectors = Rot, schedule.AreaCheckpoint, []uint64{2}, 1
 		s.Faults = []Fault{f}
 		r := run(t, s, Options{OnEvent: func(e checker.Event) {
 			if e.Kind == checker.EventRepaired && strings.HasPrefix(e.File, "groups/1/") {

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 )
 
@@ -24,7 +25,7 @@ func TestLiesOfAManagedNodeAreFound(t *testing.T) {
 		"a fetch that must not wait": func(c *Cluster, loaded, _, _ *view.Group) {
 			p := loaded.LeaderHost().Process
 			log, _ := p.Node.Log(loaded.ID)
-			answer := c.judge.Answers.Fetch(p, &engine.FetchRequest{Topic: Topic, Offset: log.EndOffset()})
+			answer := c.judge.Answers.Fetch(p, &engine.FetchRequest{Topic: clients.Topic, Offset: log.EndOffset()})
 			c.k.Run(c.Now() + int64(time.Millisecond))
 			answer(&engine.FetchResponse{LogStart: log.StartOffset(), HighWatermark: log.EndOffset()})
 		},

@@ -6,6 +6,8 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
 
@@ -41,7 +43,7 @@ func (c *Cluster) setLoad(l *world.Load) {
 			c.reader.readBack()
 		}
 	}
-	l.Names = func() Names { return Names{} }
+	l.Names = func() timeline.Names { return timeline.Names{} }
 	l.Size = func() (replicas int64) {
 		for _, g := range c.Groups {
 			replicas += int64(len(g.Members))
@@ -53,7 +55,7 @@ func (c *Cluster) setLoad(l *world.Load) {
 func (c *Cluster) setWatch(w *world.Watch) {
 	j := c.judge
 	w.Changing, w.Changed, w.ClocksJumped = j.InSync.LookAtAll, j.Outages.Reassess, j.Clocks.LookAtClocks
-	w.FaultBegins = func(f *Fault, targets []*world.Machine, lasts bool, s *Strike) {
+	w.FaultBegins = func(f *Fault, targets []*world.Machine, lasts bool, s *runs.Strike) {
 		s.Phases = c.tracker.phasesStruck(f, c.hostsOf(targets))
 		c.probes.Began(f, s.Nodes, lasts)
 	}
@@ -70,7 +72,7 @@ func (c *Cluster) setWatch(w *world.Watch) {
 		h.reportLost(before)
 	}
 	w.Changes = func(m *world.Machine, s diskmodel.Step) { c.host(m.ID).changed(s) }
-	w.Damaged = func(m *world.Machine, file, what string, mark *Mark) {
+	w.Damaged = func(m *world.Machine, file, what string, mark *timeline.Mark) {
 		mark.Group = uint64(c.host(m.ID).damaged(file, what))
 	}
 	w.DiskLost = func(m *world.Machine, f *Fault) { c.host(m.ID).diskLost(f) }

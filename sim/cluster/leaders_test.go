@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -129,13 +130,13 @@ func TestLeaseBeyondElectionIsFound(t *testing.T) {
 			s := Defaults(1)
 			s.DurationNs = int64(4 * time.Second)
 			s.Engine.LeaseNs, s.Engine.LeaseDriftPPM = int64(100*time.Millisecond), 1000
-			s.Workload = WorkloadSpec{Clients: 10, ListsPerMinute: 12_000, AttemptTimeoutNs: int64(20 * time.Millisecond), DeadlineNs: int64(time.Second)}
+			s.Workload = schedule.WorkloadSpec{Clients: 10, ListsPerMinute: 12_000, AttemptTimeoutNs: int64(20 * time.Millisecond), DeadlineNs: int64(time.Second)}
 			at, drift := int64(2*time.Second), int64(400_000)
 			s.Faults = []Fault{
-				{AtNs: at, ForNs: int64(1500 * time.Millisecond), Kind: Drift, Role: RoleLeader, DriftPPM: -drift},
-				{AtNs: at, ForNs: int64(1500 * time.Millisecond), Kind: Drift, Role: RoleFollower, Count: 2, DriftPPM: drift},
-				{AtNs: at + int64(900*time.Millisecond), Kind: Reset, Role: RoleLeader},
-				{AtNs: at + int64(901*time.Millisecond), ForNs: int64(500 * time.Millisecond), Kind: Partition, Role: RoleLeader},
+				{AtNs: at, ForNs: int64(1500 * time.Millisecond), Kind: Drift, Role: schedule.RoleLeader, DriftPPM: -drift},
+				{AtNs: at, ForNs: int64(1500 * time.Millisecond), Kind: Drift, Role: schedule.RoleFollower, Count: 2, DriftPPM: drift},
+				{AtNs: at + int64(900*time.Millisecond), Kind: Reset, Role: schedule.RoleLeader},
+				{AtNs: at + int64(901*time.Millisecond), ForNs: int64(500 * time.Millisecond), Kind: Partition, Role: schedule.RoleLeader},
 			}
 			c := newCluster(s, Options{})
 			for _, h := range c.hosts {
@@ -164,7 +165,7 @@ func TestLeaseBeyondElectionIsFound(t *testing.T) {
 // measured times must not include this period.
 func TestOutagesCountFromWhenTheyCanEnd(t *testing.T) {
 	crash := at(2000, 4000)
-	crash.Kind, crash.Role = Crash, RoleLeader
+	crash.Kind, crash.Role = Crash, schedule.RoleLeader
 	tests := map[string]struct {
 		minISR  int
 		role    string // Role of the second fault
@@ -172,9 +173,9 @@ func TestOutagesCountFromWhenTheyCanEnd(t *testing.T) {
 		latency time.Duration
 	}{
 		"nothing else":                {minISR: 2},
-		"no majority":                 {2, RoleFollower, Partition, 0},
-		"a follower's disk hangs":     {2, RoleFollower, SlowDisk, 300 * time.Millisecond},
-		"the clients are cut off":     {2, RoleAll, ClientCut, 0},
+		"no majority":                 {2, schedule.RoleFollower, Partition, 0},
+		"a follower's disk hangs":     {2, schedule.RoleFollower, SlowDisk, 300 * time.Millisecond},
+		"the clients are cut off":     {2, schedule.RoleAll, ClientCut, 0},
 		"too few for the in-sync set": {3, "", "", 0},
 	}
 	for name, test := range tests {
@@ -209,7 +210,7 @@ func TestOutagesCountFromWhenTheyCanEnd(t *testing.T) {
 // in which no client sent a request to the partition.
 func TestAFailoverWithoutRequestsTakesNoTime(t *testing.T) {
 	crash := at(1500, 500)
-	crash.Kind, crash.Role = Crash, RoleLeader
+	crash.Kind, crash.Role = Crash, schedule.RoleLeader
 	s := Defaults(11)
 	s.DurationNs = int64(30 * time.Second)
 	s.Workload.Clients, s.Workload.ProducesPerMinute = 1, 6 // six batches a minute, so one in ten seconds

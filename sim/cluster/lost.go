@@ -46,7 +46,7 @@ func (h *host) sealedEnd(file string) int64 {
 func (h *host) hasDurableAfter(file string) bool {
 	return slices.ContainsFunc(h.Disk().Files(), func(later string) bool {
 		area, _ := schedule.AreaOf(later)
-		return area == AreaJournal && later > file && h.Disk().Durable(later, 0, world.SectorBytes)
+		return area == schedule.AreaJournal && later > file && h.Disk().Durable(later, 0, world.SectorBytes)
 	})
 }
 
@@ -96,7 +96,7 @@ const keptWritten = 64
 // recordWrite adds a write to host.written, because a power loss may destroy the write until it is
 // durable.
 func (h *host) recordWrite(file string, off, n int64) {
-	if area, _ := schedule.AreaOf(file); area == AreaJournal {
+	if area, _ := schedule.AreaOf(file); area == schedule.AreaJournal {
 		h.tail.recordWrite(file, off, n)
 	}
 	if len(h.written) >= max(keptWritten, 2*h.undurable) {

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
 // TestAClusterChanges checks that a cluster can change under load: topics are created and deleted,
@@ -57,7 +58,7 @@ func TestAClusterChanges(t *testing.T) {
 // TestANodeThatJoinsLateIsHealed adds a node while faults separate it from the other nodes. Once the
 // faults are healed, it must reach them. Nodes that are left broken on purpose must stay broken.
 func TestANodeThatJoinsLateIsHealed(t *testing.T) {
-	for _, heal := range []string{HealAll, HealQuorum} {
+	for _, heal := range []string{schedule.HealAll, schedule.HealQuorum} {
 		t.Run(heal, func(t *testing.T) {
 			s := Defaults(1)
 			s.Managed, s.Joiners, s.Heal = true, 1, heal
@@ -190,7 +191,7 @@ func TestTooFewInSyncAreCountedInManagedClusters(t *testing.T) {
 		s := Defaults(1)
 		s.Managed, s.MinISR, s.DurationNs = true, minISR, int64(10*time.Second)
 		crash := at(1000, 6000)
-		crash.Kind, crash.Role = Crash, RoleFollower
+		crash.Kind, crash.Role = Crash, schedule.RoleFollower
 		s.Faults = []Fault{crash}
 		if r := run(t, s, Options{}); (r.Probes[probes.ISRBelowMin.Name()] > 0) != want {
 			t.Errorf("min ISR %d: %v", minISR, r.Probes)

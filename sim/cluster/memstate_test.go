@@ -18,6 +18,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -180,7 +181,7 @@ func TestAClusterOfStates(t *testing.T) {
 		"power": {
 			faults: func(seed uint64) []cluster.Fault {
 				return []cluster.Fault{
-					{AtNs: at(2), ForNs: at(0.5), Kind: cluster.PowerLoss, Role: cluster.RoleLeader, Mode: "any"},
+					{AtNs: at(2), ForNs: at(0.5), Kind: cluster.PowerLoss, Role: schedule.RoleLeader, Mode: "any"},
 					{AtNs: at(4), ForNs: at(0.5), Kind: cluster.PowerLoss, Nodes: []uint64{1, 2, 3}, Mode: "any"},
 					{AtNs: at(4.1), ForNs: at(0.5), Kind: cluster.PowerLoss, Nodes: []uint64{1 + seed%3}, On: "recovery-io", Nth: int(seed % 20), Mode: "any"},
 				}
@@ -200,11 +201,11 @@ func TestAClusterOfStates(t *testing.T) {
 			faults: func(seed uint64) (faults []cluster.Fault) {
 				struck := []uint64{1 + seed%3}
 				for i := range 20 {
-					faults = append(faults, cluster.Fault{AtNs: at(1.5 + float64(i)/5), Kind: cluster.Rot, Nodes: struck, Area: cluster.AreaCheckpoint, Sectors: 8})
+					faults = append(faults, cluster.Fault{AtNs: at(1.5 + float64(i)/5), Kind: cluster.Rot, Nodes: struck, Area: schedule.AreaCheckpoint, Sectors: 8})
 				}
 				// Even seeds damage one file of the checkpoint, and odd seeds damage both.
 				for i := range int64(1 + 7*(seed%2)) {
-					faults = append(faults, cluster.Fault{AtNs: at(6) + i, Kind: cluster.Rot, Nodes: struck, Area: cluster.AreaCheckpoint})
+					faults = append(faults, cluster.Fault{AtNs: at(6) + i, Kind: cluster.Rot, Nodes: struck, Area: schedule.AreaCheckpoint})
 				}
 				return append(faults, cluster.Fault{AtNs: at(6) + 9, ForNs: at(0.5), Kind: cluster.Crash, Nodes: struck})
 			},
@@ -221,7 +222,7 @@ func TestAClusterOfStates(t *testing.T) {
 			faults: func(seed uint64) []cluster.Fault {
 				return []cluster.Fault{
 					{AtNs: at(2), ForNs: at(2), Kind: cluster.FullDisk, Nodes: []uint64{1 + seed%3}},
-					{AtNs: at(5), ForNs: at(1), Kind: cluster.FullDisk, Role: cluster.RoleLeader},
+					{AtNs: at(5), ForNs: at(1), Kind: cluster.FullDisk, Role: schedule.RoleLeader},
 				}
 			},
 		},

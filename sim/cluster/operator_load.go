@@ -20,7 +20,7 @@ func (op *operator) createLoad() bool {
 	c := op.c
 	created, usual := false, c.UsualFactor()
 	op.run(metadata.CreateTopic{
-		Name: Topic, Partitions: int32(c.Schedule.Partitions), Factor: op.factor(), Configs: op.loadSettings(), Given: op.loadTexts(), Token: 1,
+		Name: clients.Topic, Partitions: int32(c.Schedule.Partitions), Factor: op.factor(), Configs: op.loadSettings(), Given: op.loadTexts(), Token: 1,
 	}, func(r engine.AdminResponse) {
 		if created = r.Err == engine.None; !created {
 			c.found.Violate(checker.Convergence, fmt.Sprintf("the load's topic cannot be created: %v %s", r.Err, r.Text))
@@ -35,7 +35,7 @@ func (op *operator) createLoad() bool {
 		return false
 	}
 	if op.factor() == 0 {
-		c.judge.Placement.JudgeFactor(c.newest().Topic(Topic), usual, false)
+		c.judge.Placement.JudgeFactor(c.newest().Topic(clients.Topic), usual, false)
 	}
 	return op.createTransacted()
 }
@@ -59,11 +59,11 @@ func (op *operator) allActive() bool {
 func (op *operator) loadWorks() bool {
 	c := op.c
 	s := c.newest()
-	if s == nil || s.Topic(Topic) == nil {
+	if s == nil || s.Topic(clients.Topic) == nil {
 		return false
 	}
 	c.Loaded = c.Loaded[:0]
-	for p := range s.Partitions(s.Topic(Topic)) {
+	for p := range s.Partitions(s.Topic(clients.Topic)) {
 		g := c.Groups[p.Group-1]
 		if !c.Working(g) {
 			return false

@@ -141,14 +141,14 @@ func (op *operator) beginAddPartitions(f *Fault, _ []*host) {
 }
 
 func (op *operator) beginAlterTopic(f *Fault, _ []*host) {
-	op.alterTopic(Topic, metadata.MinISR, int64(max(f.Count, 1)))
+	op.alterTopic(clients.Topic, metadata.MinISR, int64(max(f.Count, 1)))
 	if f.Bytes > 0 {
 		op.alterSegments(f.Bytes)
 	}
 }
 
 func (op *operator) endAlterTopic(f *Fault, _ []*host) {
-	op.alterTopic(Topic, metadata.MinISR, int64(op.c.Schedule.MinISR))
+	op.alterTopic(clients.Topic, metadata.MinISR, int64(op.c.Schedule.MinISR))
 	if f.Bytes > 0 {
 		op.alterSegments(op.c.engineConfig(1).Log.SegmentBytes)
 	}
@@ -157,7 +157,7 @@ func (op *operator) endAlterTopic(f *Fault, _ []*host) {
 // alterSegments sets the size of segments in all topics to which clients write. Unlike min ISR, it is a setting that
 // leaders have to replicate.
 func (op *operator) alterSegments(bytes int64) {
-	op.alterTopic(Topic, metadata.SegmentBytes, bytes)
+	op.alterTopic(clients.Topic, metadata.SegmentBytes, bytes)
 	for _, made := range op.created {
 		if !made.Leaving {
 			op.alterTopic(made.Name, metadata.SegmentBytes, bytes)

@@ -10,7 +10,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -81,7 +83,7 @@ func TestFaultsThatLetNothingSucceed(t *testing.T) {
 		f.Kind, f.Role = Partition, role
 		return f
 	}
-	clients := cut(2000, 2000, RoleAll)
+	clients := cut(2000, 2000, schedule.RoleAll)
 	clients.Kind = ClientCut
 	for name, test := range map[string]struct {
 		faults []Fault
@@ -89,9 +91,9 @@ func TestFaultsThatLetNothingSucceed(t *testing.T) {
 	}{
 		"no faults":                      {nil, ""},
 		"all clients cut off":            {[]Fault{clients}, "while faults lasted, which was 2s in all"},
-		"a follower cut off as well":     {[]Fault{clients, cut(1000, 4000, RoleFollower)}, ""},
-		"a follower cut off at the end":  {[]Fault{clients, cut(4500, 500, RoleFollower)}, ""},
-		"a fault that ends as it begins": {[]Fault{cut(2000, 0, RoleFollower)}, ""},
+		"a follower cut off as well":     {[]Fault{clients, cut(1000, 4000, schedule.RoleFollower)}, ""},
+		"a follower cut off at the end":  {[]Fault{clients, cut(4500, 500, schedule.RoleFollower)}, ""},
+		"a fault that ends as it begins": {[]Fault{cut(2000, 0, schedule.RoleFollower)}, ""},
 	} {
 		s := Defaults(2)
 		s.DurationNs, s.Faults = int64(6*time.Second), test.faults
@@ -126,10 +128,10 @@ func TestLivelockEndsTheRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(r.Violations) != 1 || r.Violations[0].Oracle != OracleHang {
+		if len(r.Violations) != 1 || r.Violations[0].Oracle != world.OracleHang {
 			t.Errorf("delay %v: %v", delay, r.Violations)
 		}
-		if !slices.ContainsFunc(r.Oracles, func(v checker.Verdict) bool { return v.Oracle == OracleHang && v.Violations == 1 }) {
+		if !slices.ContainsFunc(r.Oracles, func(v checker.Verdict) bool { return v.Oracle == world.OracleHang && v.Violations == 1 }) {
 			t.Errorf("delay %v: the result has no verdict of this oracle", delay)
 		}
 	}
@@ -208,7 +210,7 @@ func TestWrongErrorIsFound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			minISR, members, found := g.Part.MinISR, slices.Clone(g.Members), len(c.found.Violations())
 			test.cause()
-			answered := c.judge.Answers.Fetch(test.on.Process, &engine.FetchRequest{Topic: Topic, Offset: -1, MaxWait: time.Second})
+			answered := c.judge.Answers.Fetch(test.on.Process, &engine.FetchRequest{Topic: clients.Topic, Offset: -1, MaxWait: time.Second})
 			answer := engine.FetchResponse{Err: test.code, LeaderEpoch: int32(g.Term), HighWatermark: -1}
 			if test.code == engine.None {
 				answer.HighWatermark = test.on.Status(g.ID).HighWatermark
@@ -239,7 +241,7 @@ func TestQueuedBatchesUseALimit(t *testing.T) {
 	b.Add(world.EpochNs/million, nil, make([]byte, 10<<10))
 	batch, refused := b.Build(), 0
 	for p := range int32(s.Partitions) { // the node leads ten of them
-		c.host(leader.ID).process.watched().Produce(engine.ProduceRequest{Topic: Topic, Partition: p, Batch: batch, LeaderEpoch: -1}, func(a engine.ProduceResponse) {
+		c.host(leader.ID).process.watched().Produce(engine.ProduceRequest{Topic: clients.Topic, Partition: p, Batch: batch, LeaderEpoch: -1}, func(a engine.ProduceResponse) {
 			if a.Err == engine.ThrottlingQuotaExceeded {
 				refused++
 			}

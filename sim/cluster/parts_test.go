@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/internal/sim/world"
 )
@@ -102,18 +103,18 @@ func TestFrameBytesIsTheEnginesDefault(t *testing.T) {
 }
 
 func TestQuantiles(t *testing.T) {
-	if QuantilesOf(nil) != nil {
+	if runs.QuantilesOf(nil) != nil {
 		t.Error("quantiles of nothing")
 	}
 	var ns []int64
 	for ms := int64(100); ms > 0; ms-- {
 		ns = append(ns, ms*int64(time.Millisecond))
 	}
-	b, err := json.Marshal(QuantilesOf(ns))
+	b, err := json.Marshal(runs.QuantilesOf(ns))
 	if want := `{"p50":50.000,"p99":99.000,"max":100.000,"samples":100}`; err != nil || string(b) != want {
 		t.Errorf("%s, %v, want %s", b, err, want)
 	}
-	for v, want := range map[Thousandths]string{0: "0.000", 7: "0.007", -1500: "-1.500", 99_987: "99.987"} {
+	for v, want := range map[runs.Thousandths]string{0: "0.000", 7: "0.007", -1500: "-1.500", 99_987: "99.987"} {
 		if v.String() != want {
 			t.Errorf("%d is %s, want %s", int64(v), v, want)
 		}

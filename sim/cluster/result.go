@@ -5,28 +5,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
 )
-
-// The result of a run and its parts. `go doc` shows their fields with the package internal/sim/runs.
-type (
-	// Result is the outcome of a run.
-	Result = runs.Result
-	// OpCounts counts the clients' operations by outcome.
-	OpCounts = runs.OpCounts
-	// Metrics has the metrics of one run. The package comment defines them.
-	Metrics = runs.Metrics
-	// Quantiles are quantiles of a set of times, in milliseconds.
-	Quantiles = runs.Quantiles
-	// Thousandths is a number with three decimals: the value 12345 means 12.345.
-	Thousandths = runs.Thousandths
-	// Strike is one occurrence of a fault in a run.
-	Strike = runs.Strike
-)
-
-// QuantilesOf returns the quantiles of times in nanoseconds, or nil if there are none.
-func QuantilesOf(ns []int64) *Quantiles { return runs.QuantilesOf(ns) }
 
 func (c *Cluster) result() *Result {
 	history := &checker.History{
@@ -51,9 +31,9 @@ func (c *Cluster) result() *Result {
 	r.ElectionNs, r.FailoverNs, r.DisconnectedNs, r.SilencedNs = o.ElectionNs, o.FailoverNs, o.DisconnectedNs, o.SilencedNs
 	r.LeftOutNs = o.LeftOutNs
 	r.CrashElectionNs = o.CrashElectionNs
-	r.Metrics = Metrics{
-		ElectionMs: QuantilesOf(o.ElectionNs), FailoverMs: QuantilesOf(o.FailoverNs), LeftOutMs: QuantilesOf(o.LeftOutNs),
-		ISRAccuracyPct: (*Thousandths)(report.ISR.AccuracyMilliPercent()),
+	r.Metrics = runs.Metrics{
+		ElectionMs: runs.QuantilesOf(o.ElectionNs), FailoverMs: runs.QuantilesOf(o.FailoverNs), LeftOutMs: runs.QuantilesOf(o.LeftOutNs),
+		ISRAccuracyPct: (*runs.Thousandths)(report.ISR.AccuracyMilliPercent()),
 	}
 	if v, ok := report.Verdict(checker.LostWrite); ok {
 		r.Metrics.DataLoss = v.Violations
@@ -80,7 +60,7 @@ func (c *Cluster) quorumDestroyed() bool {
 }
 
 // countOps counts the operations of the load so far.
-func (c *Cluster) countOps() (n OpCounts) {
+func (c *Cluster) countOps() (n runs.OpCounts) {
 	if own, ok := c.load.(Counter); ok {
 		return own.Counts()
 	}
@@ -96,12 +76,6 @@ func (c *Cluster) countOps() (n OpCounts) {
 	}
 	return n
 }
-
-// Probe is a rare situation that should occur at least once in a sweep.
-type Probe = probes.Probe
-
-// Probes returns all rare situations that a sweep counts, grouped by subject.
-func Probes() []Probe { return probes.All() }
 
 // probed returns how often each rare situation (Probe) occurred in the run. It is called at the
 // end.

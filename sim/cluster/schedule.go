@@ -1,100 +1,75 @@
 package cluster
 
 import (
-	"time"
-
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 )
 
-// A schedule and its parts. docs/reference/schedule.md describes their fields, and `go doc` shows them with the
-// package internal/sim/schedule.
+// The names in this file let a program write and run a schedule with one import, as the manual does.
+
 type (
-	// Schedule determines a run completely: the same schedule gives the same run in the same version of
-	// the program.
+	// Schedule determines a run completely. docs/reference/schedule.md describes its fields.
 	Schedule = schedule.Schedule
-	// Network describes every link while no fault affects it.
-	Network = schedule.Network
-	// Disk describes the disk of every node while no fault affects it.
-	Disk = schedule.Disk
-	// Clock limits how wrong the clocks of a node can be while no fault affects them.
-	Clock = schedule.Clock
-	// Locks lets the goroutines of simulated programs be overtaken before they lock a mutex.
-	Locks = schedule.Locks
-	// Engine has settings of the engine.
-	Engine = schedule.Engine
-	// WorkloadSpec describes the load.
-	WorkloadSpec = schedule.WorkloadSpec
 	// Fault is a disturbance of the cluster, or an operation of an operator.
 	Fault = schedule.Fault
+	// Result says what happened in a run, and what the oracles have found.
+	Result = runs.Result
 )
 
-// Version is the version of the schedule format.
-const Version = schedule.Version
-
-// ErrSchedule is wrapped by every error of ParseSchedule.
-var ErrSchedule = schedule.ErrSchedule
-
-// ParseSchedule reads a schedule strictly. Its errors name the line and the field. Numbers may be strings
-// with units, such as "10s" and "64KiB".
+// ParseSchedule reads a schedule strictly. Its errors name the line and the field.
 func ParseSchedule(b []byte) (Schedule, error) { return schedule.Parse(b) }
 
 // Defaults returns a schedule without faults, with three nodes and one partition. The load is that of
 // the scenario "bench-r1".
 func Defaults(seed uint64) Schedule { return schedule.Defaults(seed) }
 
-// Rounded returns a time with three significant digits.
-func Rounded(ns int64) time.Duration { return schedule.Rounded(ns) }
-
-// Percent formats parts per million as a percentage, with as many digits as needed.
-func Percent(ppm uint64) string { return schedule.Percent(ppm) }
-
-// The values of WorkloadSpec.CleanupPolicy for compacted topics.
+// The kinds of faults. docs/reference/schedule.md describes them.
 const (
-	CleanupCompact = schedule.CleanupCompact
-	CleanupBoth    = schedule.CleanupBoth
-)
-
-// The values of Schedule.Heal.
-const (
-	HealAll    = schedule.HealAll
-	HealQuorum = schedule.HealQuorum
-)
-
-// Roles, triggers and directions of a Fault.
-const (
-	RoleLeader      = schedule.RoleLeader
-	RoleFollower    = schedule.RoleFollower
-	RoleISRFollower = schedule.RoleISRFollower
-	RoleLongestLog  = schedule.RoleLongestLog
-	RoleShortestLog = schedule.RoleShortestLog
-	RoleAll         = schedule.RoleAll
-	OnTime          = schedule.OnTime
-	OnWrite         = schedule.OnWrite
-	OnStart         = schedule.OnStart
-	OnSync          = schedule.OnSync
-	OnIO            = schedule.OnIO
-	OnRecoveryIO    = schedule.OnRecoveryIO
-	OnStageIO       = schedule.OnStageIO
-	OnInstallIO     = schedule.OnInstallIO
-	OnRare          = schedule.OnRare
-	OnJoint         = schedule.OnJoint
-	DirectionIn     = schedule.DirectionIn
-	DirectionOut    = schedule.DirectionOut
-)
-
-// The values of Fault.Of.
-const (
-	OfDescriptors = schedule.OfDescriptors
-	OfInodes      = schedule.OfInodes
-	OfCopies      = schedule.OfCopies
-)
-
-// The values of Fault.Area.
-const (
-	AreaAny        = schedule.AreaAny
-	AreaJournal    = schedule.AreaJournal
-	AreaTail       = schedule.AreaTail
-	AreaSegment    = schedule.AreaSegment
-	AreaIndex      = schedule.AreaIndex
-	AreaCheckpoint = schedule.AreaCheckpoint
+	Crash            = schedule.Crash
+	PowerLoss        = schedule.PowerLoss
+	Stop             = schedule.Stop
+	BatchLimit       = schedule.BatchLimit
+	FrameLimit       = schedule.FrameLimit
+	Pause            = schedule.Pause
+	Suspend          = schedule.Suspend
+	Partition        = schedule.Partition
+	OneWay           = schedule.OneWay
+	ClientCut        = schedule.ClientCut
+	Degrade          = schedule.Degrade
+	Ring             = schedule.Ring
+	Bridge           = schedule.Bridge
+	Flap             = schedule.Flap
+	Reset            = schedule.Reset
+	Silence          = schedule.Silence
+	Clog             = schedule.Clog
+	SlowDisk         = schedule.SlowDisk
+	FailSync         = schedule.FailSync
+	SyncErrors       = schedule.SyncErrors
+	ThrottleDisk     = schedule.ThrottleDisk
+	StallDisk        = schedule.StallDisk
+	FullDisk         = schedule.FullDisk
+	Shortage         = schedule.Shortage
+	BadRead          = schedule.BadRead
+	Rot              = schedule.Rot
+	MisdirectedWrite = schedule.MisdirectedWrite
+	LostWrite        = schedule.LostWrite
+	LostEntry        = schedule.LostEntry
+	LostEnd          = schedule.LostEnd
+	LostDisk         = schedule.LostDisk
+	OldCopy          = schedule.OldCopy
+	SwapDisks        = schedule.SwapDisks
+	WallJump         = schedule.WallJump
+	Drift            = schedule.Drift
+	Freeze           = schedule.Freeze
+	TransferLeader   = schedule.TransferLeader
+	CreateTopic      = schedule.CreateTopic
+	AddPartitions    = schedule.AddPartitions
+	AlterTopic       = schedule.AlterTopic
+	Reassign         = schedule.Reassign
+	JoinNode         = schedule.JoinNode
+	DrainNode        = schedule.DrainNode
+	Decommission     = schedule.Decommission
+	GiveUp           = schedule.GiveUp
+	TakeOver         = schedule.TakeOver
+	LoseNode         = schedule.LoseNode
 )

@@ -5,6 +5,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -61,14 +63,14 @@ func (p *process) follow(e *env.Event) {
 	switch e.Kind {
 	case env.EventWritten:
 		p.host.recordWrite(e.File, e.Offset, e.Length)
-		p.host.machine.Trigger(OnWrite)
+		p.host.machine.Trigger(schedule.OnWrite)
 	case env.EventRecycled:
 		p.host.recycled(e.File)
 	case env.EventReplica:
 		p.host.repairs.replacedIn(e.Group, p.Host.Boots())
 	case env.EventMembers:
 		if len(e.Outgoing) > 0 {
-			p.host.machine.Trigger(OnJoint)
+			p.host.machine.Trigger(schedule.OnJoint)
 		}
 	case env.EventBooted:
 		p.Announced = e.Incarnation()
@@ -79,7 +81,7 @@ func (p *process) follow(e *env.Event) {
 		if c.judge.Events.Fenced(p.Process, e) {
 			c.count.fenced++
 		}
-		c.world.Mark(Mark{Kind: MarkFenced, Node: uint64(p.Host.ID), Group: uint64(e.Group), Text: e.Text})
+		c.world.Mark(timeline.Mark{Kind: timeline.MarkFenced, Node: uint64(p.Host.ID), Group: uint64(e.Group), Text: e.Text})
 	case env.EventCompacted:
 		p.compacted(c.Groups[e.Group-1], e)
 	default: // other events change nothing here

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -34,7 +35,7 @@ func (t *tracker) addGroup(i int) {
 	id := env.GroupID(i + 1)
 	g := t.newGroup(id)
 	g.LagNs = c.Schedule.Engine.ISRLagNs
-	p := engine.Partition{Group: id, Topic: Topic, Partition: int32(i), MinISR: c.Schedule.MinISR}
+	p := engine.Partition{Group: id, Topic: clients.Topic, Partition: int32(i), MinISR: c.Schedule.MinISR}
 	if c.Schedule.Workload.QuietTopic && i == c.Schedule.Partitions-1 {
 		p.Topic, p.Partition = clients.QuietTopic, 0
 	}
@@ -122,7 +123,7 @@ func (t *tracker) followMember(m *view.Member, e *env.Event) {
 		c.count.isrChanges++
 		m.Leading.InSync = append(m.Leading.InSync[:0], e.Set...)
 		m.Leading.InSyncNs = m.Host.Local()
-		c.world.Mark(Mark{Kind: MarkISR, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: m.Term, Nodes: nodesOf(e.Set)})
+		c.world.Mark(timeline.Mark{Kind: timeline.MarkISR, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: m.Term, Nodes: nodesOf(e.Set)})
 	case env.EventQuiet, env.EventWoken, env.EventTransfer, env.EventSnapshotSent, env.EventSnapshotFailed:
 		t.followLeading(m, e)
 	default: // other events change nothing here
@@ -135,7 +136,7 @@ func (t *tracker) recovered(m *view.Member, e *env.Event) {
 	m.Commit = e.Index
 	m.Saved = e.CheckpointIndex()
 	m.Truth.Recovered(m.Host.Instant(), e.Last)
-	t.c.world.Mark(Mark{Kind: MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})
+	t.c.world.Mark(timeline.Mark{Kind: timeline.MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})
 }
 
 // changedRole is called when the role, the term or the leader of the replica has changed.
@@ -202,7 +203,7 @@ func (t *tracker) elected(g *view.Group, m *view.Member) {
 	before := g.Leader
 	g.Term, g.Leader = m.Term, m.Replica
 	g.Elections++
-	c.world.Mark(Mark{Kind: MarkLeader, Group: uint64(g.ID), Node: uint64(m.Host.ID), Term: m.Term})
+	c.world.Mark(timeline.Mark{Kind: timeline.MarkLeader, Group: uint64(g.ID), Node: uint64(m.Host.ID), Term: m.Term})
 	c.judge.Elected(g, before)
 }
 

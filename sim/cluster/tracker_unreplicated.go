@@ -5,7 +5,9 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 )
 
 // addUnreplicated adds the group of the i-th unreplicated partition.
@@ -17,7 +19,7 @@ func (t *tracker) addUnreplicated(i int) {
 	r := engine.ReplicaInfo{Node: h.ID, ID: env.ReplicaID(replicaStride*(at+1)) + env.ReplicaID(h.ID)}
 	g.Members = []*view.Replica{{Group: g, Host: h, ID: r.ID}}
 	g.Part = engine.Partition{
-		Group: g.ID, Topic: Topic, Partition: int32(at), MinISR: 1, Unreplicated: true, Replicas: []engine.ReplicaInfo{r},
+		Group: g.ID, Topic: clients.Topic, Partition: int32(at), MinISR: 1, Unreplicated: true, Replicas: []engine.ReplicaInfo{r},
 		RetentionBytes: c.Schedule.Engine.RetentionBytes, RetentionMs: c.Schedule.Engine.RetentionNs / million,
 	}
 	c.Groups = append(c.Groups, g)
@@ -39,7 +41,7 @@ func (t *tracker) followUnreplicated(m *view.Member, e *env.Event) {
 		}
 		_, end := e.Offsets()
 		a.Pending = slices.DeleteFunc(a.Pending, func(s view.BatchEnd) bool { return s.End > end })
-		c.world.Mark(Mark{Kind: MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})
+		c.world.Mark(timeline.Mark{Kind: timeline.MarkRecovered, Node: uint64(m.Host.ID), Group: uint64(m.Group.ID), Term: e.Last})
 	case env.EventWritten:
 		_, end := e.Offsets()
 		a.Pending = append(a.Pending, view.BatchEnd{End: end, File: e.File, Pos: e.Offset + e.Length})

@@ -8,6 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -63,7 +65,7 @@ type NodeFollower interface {
 // not operations on a log. The method Operations then returns an empty list, so the method Counts
 // must say how many operations there were.
 type Counter interface {
-	Counts() OpCounts
+	Counts() runs.OpCounts
 }
 
 // World gives a Workload access to the simulated cluster and to its clients.
@@ -73,10 +75,10 @@ type World struct{ c *Cluster }
 func (w World) Kernel() *sim.Kernel { return w.c.k }
 
 // Spec returns the workload settings of the schedule.
-func (w World) Spec() WorkloadSpec { return w.c.Schedule.Workload }
+func (w World) Spec() schedule.WorkloadSpec { return w.c.Schedule.Workload }
 
 // Locks returns how the schedule delays programs at their mutexes.
-func (w World) Locks() Locks { return w.c.Schedule.Locks }
+func (w World) Locks() schedule.Locks { return w.c.Schedule.Locks }
 
 // Acknowledgeable reports whether the cluster must acknowledge writes to a partition. It returns
 // false until the faults have ended. After that, it returns true if at least min.insync.replicas
@@ -119,7 +121,7 @@ func (w World) Call(client int, node env.NodeID, bytes int, invoke func(n *engin
 
 // CallFor is like Call, and says in words what the client requests. It returns the Attempt that the observer of
 // the run has got, or nil if there is no observer. The caller adds the answer with Attempt.Answers.
-func (w World) CallFor(request string, client int, node env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt {
+func (w World) CallFor(request string, client int, node env.NodeID, bytes int, invoke func(n *engine.Node, reply func(bytes int, deliver func())), failed func(error)) *runs.Attempt {
 	a := w.c.call(client, node, bytes, invoke, failed)
 	if a != nil {
 		a.Request = request
@@ -161,12 +163,9 @@ func (w World) Machines(id env.GroupID) []machine.StateMachine {
 // NewLogLoad returns the default workload.
 func NewLogLoad(w World) Workload { return clients.NewLogLoad(clientView{w}) }
 
-// Pace makes each simulated client of a Workload begin one operation after another.
-type Pace = clients.Pace
-
 // Pace returns the pace at which all clients together begin the given number of operations per
 // minute.
-func (w World) Pace(perMinute int64) *Pace {
+func (w World) Pace(perMinute int64) *clients.Pace {
 	return clients.NewPace(w.c.k, w.Spec().Clients, perMinute)
 }
 
@@ -218,7 +217,7 @@ func (w World) Violate(oracle, message, details string) {
 // Observe reports a request of a program to the observer of the run. It returns the Attempt, to which the
 // caller must add the answer, or nil if there is no observer. The parameter `client` is a number of the
 // program, and `request` describes the request in words.
-func (w World) Observe(client int, node env.NodeID, request string) *Attempt {
+func (w World) Observe(client int, node env.NodeID, request string) *runs.Attempt {
 	a := w.c.world.Attempt(client, node)
 	if a != nil {
 		a.Request = request

@@ -48,14 +48,14 @@ type Measurement struct {
 	OKPct          float64 `json:"okPct"` // percentage of the operations that succeeded
 	PeakBytes      int64   `json:"peakBytes"`
 	// Hashes is a digest of the trace hashes of all runs. An optimization must not change it.
-	Hashes Hash `json:"hashes"`
+	Hashes core.Hash `json:"hashes"`
 }
 
 // Measure runs seeds 1 to n of a reference workload, after a first run that is not
 // counted. If ctx ends, it stops after the current run. The caller must set GOMAXPROCS
 // to 1, since the results are those of one core.
 func (r *Registry) Measure(ctx context.Context, ref Reference, n int) (*Measurement, error) {
-	registry := r.core()
+	registry := r.Tools()
 	if _, err := registry.Run(ref.Scenario.Schedule(0), Recording{}); err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (r *Registry) Measure(ctx context.Context, ref Reference, n int) (*Measurem
 		virtual += out.VirtualNs
 		wall += out.WallNs
 		succeeded, sent = succeeded+out.Ops.OK, sent+out.Ops.Total()
-		m.Hashes += Hash(core.MixJob(Job{Scenario: ref.Name, Seed: seed + 1}, out.Hash))
+		m.Hashes += core.Hash(core.MixJob(Job{Scenario: ref.Name, Seed: seed + 1}, out.Hash))
 	}
 	slices.Sort(walls)
 	m.Seeds = len(walls)

@@ -212,7 +212,7 @@ func keepBinary(from, to string) error {
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	err = WriteFile(to, func(w io.Writer) error {
+	err = core.WriteFile(to, func(w io.Writer) error {
 		_, err := io.Copy(w, f)
 		return err
 	})

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"errors"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,12 +12,12 @@ import (
 
 func TestAHuntFindsTheLowestSeed(t *testing.T) {
 	c := &Catch{Oracle: "lost-write", Fired: map[string]int{}}
-	lost := &Outcome{Violations: []Violation{{Oracle: "lost-write"}}}
+	lost := &Outcome{Violations: []explore.Violation{{Oracle: "lost-write"}}}
 	c.add(Job{Seed: 9}, lost)
-	c.add(Job{Seed: 2}, &Outcome{Violations: []Violation{{Oracle: Crash}}})
+	c.add(Job{Seed: 2}, &Outcome{Violations: []explore.Violation{{Oracle: explore.Crash}}})
 	c.add(Job{Seed: 8}, lost)
 	c.add(Job{Seed: 1}, &Outcome{Passed: true})
-	if !c.Found || c.Seed != 8 || c.Seeds != 4 || c.Fired["lost-write"] != 2 || c.Fired[Crash] != 1 {
+	if !c.Found || c.Seed != 8 || c.Seeds != 4 || c.Fired["lost-write"] != 2 || c.Fired[explore.Crash] != 1 {
 		t.Errorf("got %+v", c)
 	}
 }

@@ -11,33 +11,33 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
-// Regression returns a Go test file that contains a schedule, runs it and fails if there is
+// goTest returns a Go test file that contains a schedule, runs it and fails if there is
 // a violation. The test uses the workload and the state machine of cmd/sim, not those of
 // the registry. If the schedule records its violation, as a shrunk one does, the test calls Verify.
-func (r *Registry) Regression(pkg string, found *Shrunk) ([]byte, error) {
-	name := found.Schedule.Scenario
+func (r *Registry) goTest(test core.GoTest) ([]byte, error) {
+	name := test.Found.Schedule.Scenario
 	if strings.Contains(name, "`") {
 		return nil, fmt.Errorf("the scenario's name %q contains a back-quote, so it cannot be written into a Go file", name)
 	}
-	if found.Schedule.Failure.Recorded() {
+	if test.Found.Schedule.Failure.Recorded() {
 		imports := []string{reflect.TypeFor[cluster.Options]().PkgPath(), reflect.TypeFor[Registry]().PkgPath()}
-		return core.GoTest{Package: pkg, Found: found}.Source(imports, verifyBody)
+		return test.Source(imports, verifyBody)
 	}
 	imports, run := []string{"time", reflect.TypeFor[cluster.Options]().PkgPath()}, runWithoutScenario
-	if _, err := r.Lookup(name); err == nil && name != "" {
+	if _, err := r.Tools().Lookup(name); err == nil && name != "" {
 		imports = append(imports, reflect.TypeFor[scenarios.CrashWorkload]().PkgPath())
 		run = runWithScenario
 	}
-	return core.GoTest{Package: pkg, Found: found}.Source(imports, fmt.Sprintf(regressionBody, run))
+	return test.Source(imports, fmt.Sprintf(regressionBody, run))
 }
 
 // Verify runs a saved failure and its neighbours in this process, as sim verify does, and returns the answer in words.
 // It returns an error unless the answer is that the schedule passes.
 func (r *Registry) Verify(ctx context.Context, saved cluster.Schedule) (answer string, err error) {
-	if _, err := r.Lookup(saved.Scenario); err != nil && saved.Failure.Oracle == saved.Scenario {
+	if _, err := r.Tools().Lookup(saved.Scenario); err != nil && saved.Failure.Oracle == saved.Scenario {
 		return "", fmt.Errorf("the check that has failed is missing: %w", err)
 	}
-	verify := core.Verify{Registry: r.core()}
+	verify := core.Verify{Registry: r.Tools()}
 	v, err := verify.Run(ctx, saved)
 	switch {
 	case err != nil:
@@ -82,5 +82,3 @@ const (
 	runWithoutScenario = `r, err := cluster.Run(s, cluster.Options{})`
 )
 
-// RegressionPackage is the default package of a generated test.
-const RegressionPackage = core.RegressionPackage

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -32,8 +33,8 @@ func TestRegressionCompiles(t *testing.T) {
 			s.DurationNs /= 30
 			s.Failure.Oracle = "isr-accuracy"
 		}
-		found := &Shrunk{Schedule: s, Signature: Signature{Oracle: "isr-accuracy", Message: "node # reports # in sync"}}
-		b, err := registry.Regression(RegressionPackage, found)
+		found := &Shrunk{Schedule: s, Signature: explore.Signature{Oracle: "isr-accuracy", Message: "node # reports # in sync"}}
+		b, err := registry.goTest(explore.GoTest{Package: explore.RegressionPackage, Found: found})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,13 +67,13 @@ func TestRegressionCompiles(t *testing.T) {
 func TestRegressionRefusesBadNames(t *testing.T) {
 	registry := Standard()
 	for _, pkg := range []string{"", "a-b", "func", "_", "a b"} {
-		if b, err := registry.Regression(pkg, &Shrunk{}); err == nil {
+		if b, err := registry.goTest(explore.GoTest{Package: pkg, Found: &Shrunk{}}); err == nil {
 			t.Errorf("package %q: %s", pkg, b)
 		}
 	}
 	s := cluster.Defaults(1)
 	s.Scenario = "`"
-	if _, err := registry.Regression("a", &Shrunk{Schedule: s}); err == nil {
+	if _, err := registry.goTest(explore.GoTest{Package: "a", Found: &Shrunk{Schedule: s}}); err == nil {
 		t.Error("a back-quote went into the file")
 	}
 }

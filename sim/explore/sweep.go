@@ -3,19 +3,37 @@ package explore
 import (
 	"cmp"
 	"context"
+	"os/exec"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginetools"
 	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
+
+type (
+	// Pool runs jobs in worker processes, several at a time.
+	Pool = core.Pool
+	// Report is the result of a Sweep.
+	Report = core.Report
+	// Shrunk is the result of a Shrink.
+	Shrunk = core.Shrunk
+)
+
+// WorkerCommand is the argument with which SelfCommand starts this binary. The binary must then call Registry.Worker.
+const WorkerCommand = core.WorkerCommand
+
+// SelfCommand is the usual Pool.Command: it starts this binary as a worker.
+func SelfCommand() (*exec.Cmd, error) { return core.SelfCommand() }
+
+// DefaultBudget is a Pool.Budget that is enough for a slow and busy machine.
+func DefaultBudget() core.Budget { return core.DefaultBudget() }
 
 // Sweep runs one or several scenarios, each with a range of seeds.
 type Sweep struct {
 	Registry  *Registry
 	Scenarios []string
-	From, To  uint64 // first and last seed
-	Shard     Shard  // the part of the seeds that is run
+	From, To  uint64     // first and last seed
+	Shard     core.Shard // the part of the seeds that is run
 	Pool      Pool
 	// Time is the duration after which the sweep starts no new runs; 0 means no limit. Runs that
 	// have already started are completed, and at least one seed is always run. The report covers
@@ -52,7 +70,7 @@ type Sweep struct {
 // can be resumed.
 func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 	sweep := core.Sweep{
-		Registry: cmp.Or(s.Registry, &Registry{}).core(), Scenarios: s.Scenarios, From: s.From, To: s.To, Shard: s.Shard,
+		Registry: cmp.Or(s.Registry, &Registry{}).Tools(), Scenarios: s.Scenarios, From: s.From, To: s.To, Shard: s.Shard,
 		Pool: s.Pool, Time: s.Time, ReportPath: s.ReportPath, SaveEvery: s.SaveEvery, Resume: s.Resume,
 		Artefacts: s.Artefacts, Keep: s.Keep, Audit: s.Audit, MaxFailures: s.MaxFailures, Command: s.Command, Progress: s.Progress,
 	}
@@ -73,12 +91,12 @@ type Shrink struct {
 	Time   time.Duration // real time after which the search ends; 0 means no limit
 	Runs   int           // number of runs after which the search ends; 0 means no limit
 	// Progress is called after each round of runs.
-	Progress func(ShrinkProgress)
+	Progress func(core.ShrinkProgress)
 }
 
 // Run searches for the smallest schedule that fails in the same way as the given one. If ctx ends, the
 // result is the smallest one that was found by then.
 func (s *Shrink) Run(ctx context.Context, schedule cluster.Schedule) (*Shrunk, error) {
-	shrink := core.Shrink{Pool: s.Pool, Oracle: s.Oracle, Time: s.Time, Runs: s.Runs, Progress: s.Progress, Edits: enginetools.Edits()}
+	shrink := core.Shrink{Pool: s.Pool, Oracle: s.Oracle, Time: s.Time, Runs: s.Runs, Progress: s.Progress, Edits: edits()}
 	return shrink.Run(ctx, schedule)
 }

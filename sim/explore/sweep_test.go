@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/test/simulated"
@@ -38,7 +41,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	SelfArgs = []string{asWorker}
+	explore.SelfArgs = []string{asWorker}
 	simulated.Main(m)
 }
 
@@ -47,12 +50,12 @@ func TestSweepAndShrinkRunTheEngine(t *testing.T) {
 	if cmd, err := pool.Command(); err != nil || !slices.Contains(cmd.Args, asWorker) {
 		t.Fatalf("SelfArgs has no effect: %v, %v", cmd, err)
 	}
-	sweep := Sweep{Registry: &fearful, Scenarios: fearful.Names(), From: 1, To: 2, Pool: pool, Artefacts: t.TempDir()}
+	sweep := Sweep{Registry: &fearful, Scenarios: fearful.Tools().Names(), From: 1, To: 2, Pool: pool, Artefacts: t.TempDir()}
 	report, err := sweep.Run(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if report.Passed != 1 || report.Failed != 1 || report.Programs || len(report.Probes) != len(cluster.Probes()) {
+	if report.Passed != 1 || report.Failed != 1 || report.Programs || len(report.Probes) != len(probes.All()) {
 		t.Fatalf("%s, %d probes: %v", report.RunsText(), len(report.Probes), report.Failures)
 	}
 	s, err := fearful.Schedule(report.Failures[0].Job)
@@ -66,13 +69,13 @@ func TestSweepAndShrinkRunTheEngine(t *testing.T) {
 }
 
 func TestReferenceWorkloadsAreLookedUp(t *testing.T) {
-	if s, err := fearful.Lookup("bench-r2"); err != nil || s.Schedule(1).Partitions != 16 {
+	if s, err := fearful.Tools().Lookup("bench-r2"); err != nil || s.Schedule(1).Partitions != 16 {
 		t.Errorf("the reference workload R2: %+v, %v", s, err)
 	}
 }
 
 func TestAHangHasOneName(t *testing.T) {
-	if Hang != cluster.OracleHang {
-		t.Errorf("the tools say %q, and the oracle is %q", Hang, cluster.OracleHang)
+	if explore.Hang != world.OracleHang {
+		t.Errorf("the tools say %q, and the oracle is %q", explore.Hang, world.OracleHang)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	engineclient "github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
 // requestBytes is the simulated size of a request. An answer has the same size plus that of its
@@ -70,7 +70,7 @@ func (o *call[S, Q]) attemptNext() {
 		o.node = nodes[c.nextNode%len(nodes)]
 		c.nextNode++
 	}
-	var sent *cluster.Attempt
+	var sent *runs.Attempt
 	heard := func(r engine.ProposeResponse) {
 		if o.attempt == attempt {
 			o.attempt++ // from now on, other answers to this attempt are ignored

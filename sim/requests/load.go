@@ -9,6 +9,9 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -24,9 +27,9 @@ func Load[S comparable, Q any](s Service[S, Q]) func(cluster.World) cluster.Work
 type load[S comparable, Q any] struct {
 	w       cluster.World
 	service Service[S, Q]
-	spec    cluster.WorkloadSpec
+	spec    schedule.WorkloadSpec
 	parts   []engine.Partition // the replicated partitions
-	pace    *cluster.Pace
+	pace    *clients.Pace
 
 	draw        *sim.Rand
 	clients     []*client[S, Q]
@@ -148,7 +151,7 @@ func (l *load[S, Q]) Stuck() string {
 func (l *load[S, Q]) Operations() []checker.Op { return nil }
 
 // Counts implements cluster.Counter.
-func (l *load[S, Q]) Counts() (n cluster.OpCounts) {
+func (l *load[S, Q]) Counts() (n runs.OpCounts) {
 	for _, c := range l.calls {
 		if c.outcome == 0 {
 			n.Unanswered++

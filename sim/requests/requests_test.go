@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/requests"
@@ -76,15 +77,15 @@ func both() map[string]requests.Service[uint64, add] {
 	return map[string]requests.Service[uint64, add]{"searched": alone, "by the log": helped}
 }
 
-// schedule returns a schedule in which the leader is cut off for a while, and later
+// troubled returns a schedule in which the leader is cut off for a while, and later
 // all nodes lose power.
-func schedule(seed uint64) cluster.Schedule {
+func troubled(seed uint64) cluster.Schedule {
 	s := cluster.Defaults(seed)
 	s.DurationNs = int64(10 * time.Second)
 	s.Partitions = 2 // the second partition gets no requests
 	s.Faults = []cluster.Fault{
-		{AtNs: int64(2 * time.Second), ForNs: int64(3 * time.Second), Kind: cluster.Partition, Role: cluster.RoleLeader, Group: 1},
-		{AtNs: int64(7 * time.Second), ForNs: int64(time.Second), Kind: cluster.PowerLoss, Role: cluster.RoleAll, Mode: "any"},
+		{AtNs: int64(2 * time.Second), ForNs: int64(3 * time.Second), Kind: cluster.Partition, Role: schedule.RoleLeader, Group: 1},
+		{AtNs: int64(7 * time.Second), ForNs: int64(time.Second), Kind: cluster.PowerLoss, Role: schedule.RoleAll, Mode: "any"},
 	}
 	return s
 }
@@ -111,7 +112,7 @@ func TestASoundServicePasses(t *testing.T) {
 	for how, service := range both() {
 		unknown := 0
 		for seed := range shorttest.Choose[uint64](2, 10) {
-			s := schedule(seed)
+			s := troubled(seed)
 			r := run(t, s, service)
 			for _, v := range r.Violations {
 				t.Errorf("%s, seed %d: %v", how, seed, v)
@@ -166,7 +167,7 @@ func findBug(t *testing.T, name string, flawed requests.Service[uint64, add]) {
 	t.Helper()
 	found := 0
 	for seed := range uint64(5) {
-		r := run(t, schedule(seed), flawed)
+		r := run(t, troubled(seed), flawed)
 		for _, v := range r.Violations {
 			if v.Oracle != checker.Linearizability || !strings.HasPrefix(v.Message, "no order of the requests explains the last of these answers:\n") {
 				t.Errorf("%s, seed %d: %v", name, seed, v)
@@ -175,7 +176,7 @@ func findBug(t *testing.T, name string, flawed requests.Service[uint64, add]) {
 		if found += len(r.Violations); verdict(r).Violations != len(r.Violations) {
 			t.Errorf("%s, seed %d: %d violations, the verdict has %d", name, seed, len(r.Violations), verdict(r).Violations)
 		}
-		if again := run(t, schedule(seed), flawed); fmt.Sprint(again.Violations) != fmt.Sprint(r.Violations) {
+		if again := run(t, troubled(seed), flawed); fmt.Sprint(again.Violations) != fmt.Sprint(r.Violations) {
 			t.Errorf("%s, seed %d: another message the second time", name, seed)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
-	"github.com/lockstep-log/lockstep/sim/explore"
+	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
 // startSlurm starts a Slurm cluster of one machine on loopback. The commands of Slurm use it until the
@@ -123,7 +123,7 @@ func TestSweepOfProgramsInSlurm(t *testing.T) {
 	go func() {
 		killed <- livetest.Eventually(func() bool {
 			text, _ := os.ReadFile(filepath.Join(reports, "shard-1.json")) // without it, parsing fails
-			report, err := explore.ParseReport(text)
+			report, err := coreexplore.ParseReport(text)
 			return err == nil && report.Seeds > 0 && exec.Command("scancel", "--full", "--signal", "KILL", "1_1").Run() == nil
 		})
 	}()

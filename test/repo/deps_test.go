@@ -31,9 +31,9 @@ const floors = `
 	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients
 	9: internal/sim/programs/clusterfile internal/sim/programs/compose internal/sim/tools/harness adapter internal/sim/enginesim/judge
 	10: simtest/whole simtest/programs internal/embedded sim/cluster
-	11: . internal/sim/enginesim/options sim/requests
-	12: internal/live scenarios sim/story
-	13: adapter/bench internal/sim/enginesim/enginetools sim/page sim/perfetto
+	11: . sim/requests
+	12: internal/live scenarios
+	13: adapter/bench
 	14: sim/explore
 	15: sim/cli
 	16: simtest

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 		tool().Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 		return
 	}
-	*cli.Program = "sim"
+	cli.Program = "sim"
 	simulated.Main(m)
 }
 

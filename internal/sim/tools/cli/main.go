@@ -186,14 +186,14 @@ func ShowingWork(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// Program points to the beginning of the shell commands that the output shows, if it is not this binary. Package
-// simtest sets it, because its users run a test. Package sim/cli points it to its own variable.
-var Program = new(string)
+// Program is the beginning of the shell commands that the output shows, if it is not this binary. Package
+// simtest sets it, because its users run a test.
+var Program string
 
 // program returns the shell command that starts this binary again.
 func program() string {
-	if *Program != "" {
-		return *Program
+	if Program != "" {
+		return Program
 	}
 	return shell.Program()
 }

@@ -6,9 +6,10 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/explore"
-	"github.com/lockstep-log/lockstep/sim/story"
 )
 
 // TestLinearizabilityPictures checks the pictures of a run in which a client read outdated offsets.
@@ -21,7 +22,7 @@ func TestLinearizabilityPictures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, _, err := r.Watch(s, explore.Recording{})
+	run, _, err := r.Tools().Watch(s, explore.Recording{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +32,7 @@ func TestLinearizabilityPictures(t *testing.T) {
 		t.Fatal("no violation")
 	}
 	run.Violations = found // the run has them in Expected instead, because the scenario requires them
-	for _, s := range []*story.Story{run, story.FromHistory(h, found)} {
+	for _, s := range []*story.Story{run, enginestory.FromHistory(h, found)} {
 		pictures, err := linearizability(s)
 		if err != nil {
 			t.Fatal(err)
@@ -44,7 +45,7 @@ func TestLinearizabilityPictures(t *testing.T) {
 		}
 	}
 	found = []checker.Violation{checker.Violation{Oracle: checker.LostWrite}.WithOps(found[0].Ops()[0]), {Oracle: checker.Linearizability, Message: "of another state machine"}}
-	if pictures, err := linearizability(story.FromHistory(h, found)); len(pictures) != 0 || err != nil {
+	if pictures, err := linearizability(enginestory.FromHistory(h, found)); len(pictures) != 0 || err != nil {
 		t.Errorf("%d pictures, %v", len(pictures), err)
 	}
 }

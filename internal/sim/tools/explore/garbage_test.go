@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/options"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -14,7 +13,7 @@ import (
 // leakyWorker is a real worker in which each run leaves 30 MiB behind. A run fails if four others have done so.
 func leakyWorker() {
 	var kept [][]byte
-	r := Registry{Partitions: true, Guest: options.Func(cluster.Options{}), Scenarios: []scenarios.Scenario{{
+	r := Registry{Partitions: true, Guest: cluster.Options{}.Run, Scenarios: []scenarios.Scenario{{
 		Name: "leaky",
 		Schedule: func(seed uint64) cluster.Schedule {
 			s := cluster.Defaults(seed)

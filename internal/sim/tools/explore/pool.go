@@ -18,10 +18,9 @@ type Pool struct {
 	Budget  Budget
 }
 
-// SelfArgs points to the arguments that this binary needs before a command of the simulator. The binary of a test needs
-// them to run only the test that simulates (see package simtest). Package sim/explore points it to its own
-// variable.
-var SelfArgs = new([]string)
+// SelfArgs are the arguments that this binary needs before a command of the simulator. The binary of a test needs
+// them to run only the test that simulates (see package simtest).
+var SelfArgs []string
 
 // startDir is the folder in which this process has begun.
 var startDir, _ = os.Getwd()
@@ -32,8 +31,8 @@ func SelfCommand() (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(self, append(slices.Clone(*SelfArgs), WorkerCommand)...)
-	if len(*SelfArgs) > 0 { // the worker runs the test from its beginning, and so changes the folder as this process has
+	cmd := exec.Command(self, append(slices.Clone(SelfArgs), WorkerCommand)...)
+	if len(SelfArgs) > 0 { // the worker runs the test from its beginning, and so changes the folder as this process has
 		cmd.Dir = startDir
 	}
 	return cmd, nil

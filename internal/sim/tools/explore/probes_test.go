@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
 )
 
 // reaching returns the outcome of a passed run in which each of these situations (cluster.Probe)
@@ -21,11 +21,11 @@ func reaching(seed uint64, names ...string) *Outcome {
 }
 
 // engineProbes are the probes with which these tests make their reports.
-var engineProbes = DeclareProbes(cluster.Probes()...)
+var engineProbes = DeclareProbes(probes.All()...)
 
 func required() []string {
 	var names []string
-	for _, p := range cluster.Probes() {
+	for _, p := range probes.All() {
 		if p.Required {
 			names = append(names, p.Name)
 		}
@@ -65,8 +65,8 @@ func TestProbesAddUp(t *testing.T) {
 	if r.Rare(all[0]) || sweepOf(100, "mixed", all[0], all[1]).Rare(all[1]) {
 		t.Error("a hundredth of the runs or more is rare")
 	}
-	if len(r.Probes) != len(cluster.Probes()) {
-		t.Errorf("%d probes in the report, %d are declared", len(r.Probes), len(cluster.Probes()))
+	if len(r.Probes) != len(probes.All()) {
+		t.Errorf("%d probes in the report, %d are declared", len(r.Probes), len(probes.All()))
 	}
 	read, err := ParseReport(encode(t, r))
 	if err != nil || !maps.Equal(read.Probes, r.Probes) {

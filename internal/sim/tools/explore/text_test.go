@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -14,7 +16,7 @@ func told(t *testing.T, s cluster.Schedule, o *Outcome, all bool) string {
 	o.Timeline = nil
 	for i := range 100 {
 		sign := []string{"", "!", "<"}[i%3]
-		o.Timeline = append(o.Timeline, cluster.Note{AtNs: int64(i+1) * 1e9, Sign: sign, Text: fmt.Sprintf("note %d.", i)})
+		o.Timeline = append(o.Timeline, timeline.Note{AtNs: int64(i+1) * 1e9, Sign: sign, Text: fmt.Sprintf("note %d.", i)})
 	}
 	var b strings.Builder
 	if err := Text(&b, s, o, all); err != nil {
@@ -101,7 +103,7 @@ func TestTextContainsOptionalSettings(t *testing.T) {
 			t.Errorf("%q is in\n%s", off, text)
 		}
 	}
-	s.Network.BytesPerSecond, s.Network.QueueBytes, s.Heal, s.Beyond = 1_250_000, 256<<10, cluster.HealQuorum, true
+	s.Network.BytesPerSecond, s.Network.QueueBytes, s.Heal, s.Beyond = 1_250_000, 256<<10, schedule.HealQuorum, true
 	order(t, told(t, s, passed(5), true), "1.25 MB/s, queues of 256 KiB\n", "with a quorum of each group healed and the rest broken\n",
 		"damage ", "may go beyond what the protocol promises to survive\n")
 }

@@ -53,5 +53,5 @@ func runSchedule(t *testing.T, r *Tool, s schedule.Schedule) {
 	if err := explore.WriteBytes(file, s.JSON()); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%s explain %s", *cli.Program, shell.Quote(file))
+	t.Logf("%s explain %s", cli.Program, shell.Quote(file))
 }

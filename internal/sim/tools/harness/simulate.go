@@ -48,7 +48,7 @@ func (c Call) Simulate(r *Tool) {
 	defer setenv(inputsVariable, inputs)() // for the workers
 	defer setenv(callVariable, c.String())()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // with more than one processor, the order of goroutines would be chance
-	*explore.SelfArgs, *cli.Program = c.args(), c.command()
+	explore.SelfArgs, cli.Program = c.args(), c.command()
 	if flag.Arg(0) == explore.WorkerCommand {
 		work(t, r)
 	}

@@ -12,9 +12,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/story"
 )
 
 // unpacked is the decoded data of a page.
@@ -172,10 +174,10 @@ func TestPicturesDoNotReplaceEvents(t *testing.T) {
 func TestProgramsHaveLanes(t *testing.T) {
 	var r story.Recorder
 	_, d := packed(t, r.Story(&cluster.Result{
-		Names: cluster.Names{Machines: []string{"web", "db"}, Clients: []string{"customer"}},
-		Timeline: []cluster.Mark{
-			{AtNs: 1000, Kind: cluster.MarkLogged, Node: 2, Text: "ready"},
-			{AtNs: 2000, Kind: cluster.MarkConnection, Node: uint64(netmodel.ClientBase), Text: cluster.ConnectsTo + "web:80"},
+		Names: timeline.Names{Machines: []string{"web", "db"}, Clients: []string{"customer"}},
+		Timeline: []timeline.Mark{
+			{AtNs: 1000, Kind: timeline.MarkLogged, Node: 2, Text: "ready"},
+			{AtNs: 2000, Kind: timeline.MarkConnection, Node: uint64(netmodel.ClientBase), Text: timeline.ConnectsTo + "web:80"},
 		},
 	}), mostBytes)
 	for i, want := range []string{"db logged ready", "customer connection connects to web:80"} {
@@ -192,8 +194,8 @@ func TestProgramsHaveLanes(t *testing.T) {
 // TestAnyGuestHasRequests checks that a client without a name is shown by its requests, and that each causes its answer.
 func TestAnyGuestHasRequests(t *testing.T) {
 	var r story.Recorder
-	r.Observe(cluster.Options{}).Observer.Attempt(&cluster.Attempt{Node: 1, SentNs: 1000, AnsweredNs: 2000, Request: "ping", Answered: "pong"})
-	s := r.Story(&cluster.Result{Names: cluster.Names{Machines: []string{"echo"}}})
+	r.Observe(runs.Options{}).Observer.Attempt(&runs.Attempt{Node: 1, SentNs: 1000, AnsweredNs: 2000, Request: "ping", Answered: "pong"})
+	s := r.Story(&cluster.Result{Names: timeline.Names{Machines: []string{"echo"}}})
 	_, d := packed(t, s, mostBytes)
 	if len(d.Events.At) != 2 || d.Events.Lane[1] != -1 || d.Texts[d.Events.Text[1]] != "gets an answer from echo: pong" || len(s.Events[1].Causes) != 1 {
 		t.Errorf("events %+v with the texts %q", d.Events, d.Texts)

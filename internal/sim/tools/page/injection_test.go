@@ -7,8 +7,8 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/story"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // hostile is a text that runs a script if a browser interprets it as HTML.
@@ -18,8 +18,8 @@ const hostile = `</script><img src=x onerror="window.harmed=1">`
 func hostileStory() *story.Story {
 	batch := record.NewBuilder(1)
 	batch.Add(1, nil, []byte("<img src=x>")) // short, because long values are cut off in the page
-	a := &cluster.Attempt{Node: 1, SentNs: 1_000_000, AnsweredNs: 2_000_000, Kind: checker.Produce, Topic: hostile, Batch: batch.Build(), Error: hostile}
-	f := &cluster.Strike{Kind: "crash", Text: hostile, Nodes: []uint64{1}, AtNs: 500_000, EndNs: 3_000_000}
+	a := &runs.Attempt{Node: 1, SentNs: 1_000_000, AnsweredNs: 2_000_000, Kind: checker.Produce, Topic: hostile, Batch: batch.Build(), Error: hostile}
+	f := &runs.Strike{Kind: "crash", Text: hostile, Nodes: []uint64{1}, AtNs: 500_000, EndNs: 3_000_000}
 	return &story.Story{
 		Scenario: hostile, Nodes: []uint64{1}, Clients: 1, EndNs: 4_000_000,
 		Groups:     []checker.Group{{ID: 1, Topic: hostile}, {ID: 2, Topic: "<b>bold</b>"}},

@@ -13,9 +13,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/browser"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/story"
 )
 
 // failedRun returns the story of a run that fails: the leader's clock is suspended, which leases do
@@ -23,8 +25,8 @@ import (
 var failedRun = sync.OnceValue(func() *story.Story {
 	all := scenarios.All()
 	s := all[slices.IndexFunc(all, func(s scenarios.Scenario) bool { return s.Name == "suspended-leader-leases" })]
-	var r story.Recorder
-	result, err := cluster.Run(s.Schedule(1), r.Observe(cluster.Options{}))
+	r := story.Recorder{Frame: enginestory.DescribeFrame}
+	result, err := cluster.Options{}.Run(s.Schedule(1), r.Observe(runs.Options{}))
 	if err != nil {
 		panic(err)
 	}

@@ -13,10 +13,13 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/diskmodel"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/perfetto"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/perfetto"
-	"github.com/lockstep-log/lockstep/sim/story"
 )
 
 // aRun returns the story of a run in which messages are lost and leaders change.
@@ -26,12 +29,12 @@ var aRun = sync.OnceValues(func() (*story.Story, error) {
 	s.Workload.ProducesPerMinute = 1200
 	second := int64(time.Second)
 	s.Faults = []cluster.Fault{
-		{AtNs: 2 * second, ForNs: 3 * second, Kind: cluster.Partition, Role: cluster.RoleLeader, Clients: true},
+		{AtNs: 2 * second, ForNs: 3 * second, Kind: cluster.Partition, Role: schedule.RoleLeader, Clients: true},
 		{AtNs: 4 * second, ForNs: second, Kind: cluster.SlowDisk, Nodes: []uint64{2}, LatencyNs: second / 20},
-		{AtNs: 7 * second, ForNs: second, Kind: cluster.PowerLoss, Role: cluster.RoleLeader},
+		{AtNs: 7 * second, ForNs: second, Kind: cluster.PowerLoss, Role: schedule.RoleLeader},
 	}
-	var r story.Recorder
-	result, err := cluster.Run(s, r.Observe(cluster.Options{}))
+	r := story.Recorder{Frame: enginestory.DescribeFrame}
+	result, err := cluster.Options{}.Run(s, r.Observe(runs.Options{}))
 	if err != nil {
 		return nil, err
 	}
@@ -110,11 +113,11 @@ func small() *story.Story {
 		return story.Event{AtNs: at * us, Kind: story.OfNode, Engine: e}
 	}
 	topic := `</script><b>"é` + "\x00"
-	ask := func(sent, answered int64) *cluster.Attempt {
-		return &cluster.Attempt{Node: 1, SentNs: sent * us, AnsweredNs: answered * us, Kind: checker.ListOffsets, Topic: topic, Answer: 4}
+	ask := func(sent, answered int64) *runs.Attempt {
+		return &runs.Attempt{Node: 1, SentNs: sent * us, AnsweredNs: answered * us, Kind: checker.ListOffsets, Topic: topic, Answer: 4}
 	}
 	first, second, unanswered, repeated := ask(20, 40), ask(30, 35), ask(50, 0), ask(60, 61)
-	event := func(kind story.EventKind, at int64, a *cluster.Attempt) story.Event {
+	event := func(kind story.EventKind, at int64, a *runs.Attempt) story.Event {
 		return story.Event{AtNs: at * us, Kind: kind, Attempt: a}
 	}
 	return &story.Story{

@@ -3,9 +3,10 @@ package perfetto_test
 import (
 	"testing"
 
+	"github.com/lockstep-log/lockstep/internal/sim/timeline"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/story"
 )
 
 // TestPrograms checks that each machine of programs is a process with its name, also a client.
@@ -13,8 +14,8 @@ func TestPrograms(t *testing.T) {
 	var r story.Recorder
 	s := r.Story(&cluster.Result{
 		VirtualNs: 9000,
-		Names:     cluster.Names{Machines: []string{"web"}, Clients: []string{"customer"}},
-		Timeline:  []cluster.Mark{{AtNs: 1000, Kind: cluster.MarkLogged, Node: 1, Text: "ready"}},
+		Names:     timeline.Names{Machines: []string{"web"}, Clients: []string{"customer"}},
+		Timeline:  []timeline.Mark{{AtNs: 1000, Kind: timeline.MarkLogged, Node: 1, Text: "ready"}},
 	})
 	s.Messages = []story.Message{{SentNs: 2000, ArriveNs: 5000, From: netmodel.ClientBase, To: 1, Bytes: 100}}
 	tr := parse(t, write(t, s))

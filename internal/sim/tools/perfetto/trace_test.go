@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/sim/perfetto"
-	"github.com/lockstep-log/lockstep/sim/story"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/perfetto"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // trace is a decoded trace file.

@@ -1,9 +1,10 @@
-package enginetools
+package explore
 
 import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
@@ -25,17 +26,17 @@ func TestFaultsAreWeakened(t *testing.T) {
 		want  cluster.Fault
 	}{
 		"a trigger becomes a plain time": {
-			cluster.Fault{Kind: cluster.Crash, On: cluster.OnRecoveryIO, Nth: 17, DelayNs: 5, Nodes: one},
+			cluster.Fault{Kind: cluster.Crash, On: schedule.OnRecoveryIO, Nth: 17, DelayNs: 5, Nodes: one},
 			func(f *cluster.Fault) bool { return f.Kind == cluster.Crash },
 			cluster.Fault{Kind: cluster.Crash, Nodes: one},
 		},
 		"or an earlier event": {
-			cluster.Fault{Kind: cluster.Crash, On: cluster.OnIO, Nth: 17, Nodes: one},
-			func(f *cluster.Fault) bool { return f.On == cluster.OnIO && f.Nth >= 3 },
-			cluster.Fault{Kind: cluster.Pause, On: cluster.OnIO, Nth: 3, Nodes: one},
+			cluster.Fault{Kind: cluster.Crash, On: schedule.OnIO, Nth: 17, Nodes: one},
+			func(f *cluster.Fault) bool { return f.On == schedule.OnIO && f.Nth >= 3 },
+			cluster.Fault{Kind: cluster.Pause, On: schedule.OnIO, Nth: 3, Nodes: one},
 		},
 		"a role becomes a node, the lowest that will do": {
-			cluster.Fault{Kind: cluster.Pause, Role: cluster.RoleISRFollower, Group: 1, Count: 2},
+			cluster.Fault{Kind: cluster.Pause, Role: schedule.RoleISRFollower, Group: 1, Count: 2},
 			func(f *cluster.Fault) bool { return f.Role != "" || f.Nodes[0] >= 2 },
 			cluster.Fault{Kind: cluster.Pause, Nodes: []uint64{2}},
 		},
@@ -81,14 +82,14 @@ func TestFaultsAreWeakened(t *testing.T) {
 			cluster.Fault{Kind: cluster.SlowDisk, LatencyNs: 100_000_000, Nodes: one},
 		},
 		"a misdirected write is a lost one, in the file that matters": {
-			cluster.Fault{Kind: cluster.MisdirectedWrite, Area: cluster.AreaAny, Shift: -7, Nodes: one},
-			func(f *cluster.Fault) bool { return f.Area == cluster.AreaAny || f.Area == cluster.AreaIndex },
-			cluster.Fault{Kind: cluster.LostWrite, Area: cluster.AreaIndex, Nodes: one},
+			cluster.Fault{Kind: cluster.MisdirectedWrite, Area: schedule.AreaAny, Shift: -7, Nodes: one},
+			func(f *cluster.Fault) bool { return f.Area == schedule.AreaAny || f.Area == schedule.AreaIndex },
+			cluster.Fault{Kind: cluster.LostWrite, Area: schedule.AreaIndex, Nodes: one},
 		},
 		"rot strikes as few sectors as it takes": {
-			cluster.Fault{Kind: cluster.Rot, Area: cluster.AreaJournal, Sectors: 64, Nodes: one},
+			cluster.Fault{Kind: cluster.Rot, Area: schedule.AreaJournal, Sectors: 64, Nodes: one},
 			func(f *cluster.Fault) bool { return f.Kind == cluster.Rot && f.Sectors >= 5 },
-			cluster.Fault{Kind: cluster.Rot, Area: cluster.AreaJournal, Sectors: 8, Nodes: one},
+			cluster.Fault{Kind: cluster.Rot, Area: schedule.AreaJournal, Sectors: 8, Nodes: one},
 		},
 		"a link has the bandwidth that will do": {
 			cluster.Fault{Kind: cluster.Degrade, BytesPerSecond: 10_000, QueueBytes: 1 << 16, LossPPM: 9, Nodes: one},
@@ -114,7 +115,7 @@ func TestFaultsAreWeakened(t *testing.T) {
 
 func TestShrinkingRestoresDefaultSettings(t *testing.T) {
 	s := cluster.Defaults(1)
-	s.Heal, s.Beyond, s.Network.BytesPerSecond, s.Network.QueueBytes = cluster.HealQuorum, true, 1_000_000, 1<<20
+	s.Heal, s.Beyond, s.Network.BytesPerSecond, s.Network.QueueBytes = schedule.HealQuorum, true, 1_000_000, 1<<20
 	small, _ := reduced(t, s, 2, func(*cluster.Schedule) bool { return true })
 	if small.Heal != "" || small.Beyond || small.Network.BytesPerSecond != 0 || small.Network.QueueBytes != 0 {
 		t.Errorf("%s", small.JSON())

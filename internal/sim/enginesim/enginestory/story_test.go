@@ -1,4 +1,4 @@
-package story_test
+package enginestory_test
 
 import (
 	"slices"
@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/story"
 )
 
 // storyOf runs the first seed of a scenario and returns its story and its result.
@@ -19,8 +21,8 @@ func storyOf(t *testing.T, scenario string) (*story.Story, *cluster.Result) {
 	if i < 0 {
 		t.Fatalf("there is no scenario %q", scenario)
 	}
-	var r story.Recorder
-	result, err := scenarios.Run(all[i], all[i].Schedule(1), r.Observe(cluster.Options{}))
+	r := story.Recorder{Frame: enginestory.DescribeFrame}
+	result, err := runs.RunScenario(all[i], cluster.Options{}.Run, all[i].Schedule(1), r.Observe(runs.Options{}))
 	if err != nil {
 		t.Fatal(err)
 	}

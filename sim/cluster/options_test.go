@@ -1,18 +1,17 @@
-package options
+package cluster
 
 import (
 	"reflect"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/sim/cluster"
 )
 
-// set gives a value something other than its zero value.
-func set(v reflect.Value) {
+// fill gives a value something other than its zero value.
+func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
-		set(v.Field(0))
+		fill(v.Field(0))
 	case reflect.Func:
 		v.Set(reflect.MakeFunc(v.Type(), nil))
 	case reflect.Bool:
@@ -28,9 +27,9 @@ func TestEveryOptionOfAToolIsConverted(t *testing.T) {
 			continue
 		}
 		var given runs.Options
-		set(reflect.ValueOf(&given).Elem().FieldByIndex(field.Index))
-		o := With(cluster.Options{NewWorkload: cluster.NewLogLoad}, given)
-		if reflect.ValueOf(OfTools(o)).FieldByIndex(field.Index).IsZero() || o.NewWorkload == nil {
+		fill(reflect.ValueOf(&given).Elem().FieldByIndex(field.Index))
+		o := Options{NewWorkload: NewLogLoad}.observedBy(given)
+		if reflect.ValueOf(o.Observation()).FieldByIndex(field.Index).IsZero() || o.NewWorkload == nil {
 			t.Errorf("%s or the workload is lost", field.Name)
 		}
 	}

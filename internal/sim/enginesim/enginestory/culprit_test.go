@@ -1,11 +1,12 @@
-package story_test
+package enginestory_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/sim/story"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 // TestTheEventThatShowsAViolation checks violations that an oracle found in the answers to clients.
@@ -27,14 +28,14 @@ func TestTheEventThatShowsAViolation(t *testing.T) {
 		"stores entry 5 of term 2": checker.Violation{Oracle: checker.LostWrite, AtNs: 25, Seq: 9}.WithOps(9),
 		"decides to delete the records below offset 4 because of their age": checker.Violation{Oracle: checker.Retention, AtNs: 40, Seq: 9}.WithOps(9),
 	} {
-		lines, _ := story.FromHistory(h, []checker.Violation{v}).Slice(&v, 0)
+		lines, _ := enginestory.FromHistory(h, []checker.Violation{v}).Slice(&v, 0)
 		if last := lines[len(lines)-1]; !last.Violates || last.Text != want {
 			t.Errorf("%s: the last line is %+v, want %q", v.Oracle, last, want)
 		}
 	}
 	h.Events[2].Kind = checker.EventTakenOver
 	v := checker.Violation{Oracle: checker.LostWrite, AtNs: 25, Seq: 9}.WithOps(9)
-	lines, _ := story.FromHistory(h, nil).Slice(&v, 0)
+	lines, _ := enginestory.FromHistory(h, nil).Slice(&v, 0)
 	if last := lines[len(lines)-1]; !last.Violates || last.Text != "continues the partition alone" {
 		t.Errorf("after a takeover, the last line is %+v", last)
 	}
@@ -49,7 +50,7 @@ func TestAViolationOfANode(t *testing.T) {
 			checker.Event{AtNs: 20, Kind: checker.EventStopped, Node: node, Text: "no reason"})
 	}
 	v := checker.Violation{Oracle: "crash", Message: "node 2 stopped itself", AtNs: 20}
-	s := story.FromHistory(&checker.History{Groups: []checker.Group{{ID: 7, Topic: "log"}}, Events: events}, []checker.Violation{v})
+	s := enginestory.FromHistory(&checker.History{Groups: []checker.Group{{ID: 7, Topic: "log"}}, Events: events}, []checker.Violation{v})
 	var text strings.Builder
 	if err := (&story.Explanation{Story: s, Violation: v, Others: 1, Lines: 20}).Write(&text); err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package story_test
+package enginestory_test
 
 import (
 	"regexp"
@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/story"
 )
 
 // TestAStoryBeginsWithWhatTheFaultDid injects one fault into a busy cluster, and explains a violation at the end of the run.
@@ -18,16 +20,16 @@ func TestAStoryBeginsWithWhatTheFaultDid(t *testing.T) {
 		fault  cluster.Fault
 		effect string
 	}{
-		{cluster.Fault{Kind: cluster.PowerLoss, Mode: "all", On: cluster.OnWrite, DelayNs: 50_000}, `node 1 loses unsynced bytes \d+-\d+ of journal\S+, written `},
-		{cluster.Fault{Kind: cluster.Crash, On: cluster.OnWrite, DelayNs: 50_000}, `node 1 is killed between a write to journal\S+ at \S+ and a sync of journal`},
+		{cluster.Fault{Kind: cluster.PowerLoss, Mode: "all", On: schedule.OnWrite, DelayNs: 50_000}, `node 1 loses unsynced bytes \d+-\d+ of journal\S+, written `},
+		{cluster.Fault{Kind: cluster.Crash, On: schedule.OnWrite, DelayNs: 50_000}, `node 1 is killed between a write to journal\S+ at \S+ and a sync of journal`},
 		{cluster.Fault{Kind: cluster.Pause}, `node 1 stands still for 300ms `},
-		{cluster.Fault{Kind: cluster.OneWay, Direction: cluster.DirectionIn}, `a message from node [23] to node 1 at \S+ \(.+\) is cut off`},
-		{cluster.Fault{Kind: cluster.Clog, Direction: cluster.DirectionOut}, `a message from node 1 to node [23] .* is held back`},
+		{cluster.Fault{Kind: cluster.OneWay, Direction: schedule.DirectionIn}, `a message from node [23] to node 1 at \S+ \(.+\) is cut off`},
+		{cluster.Fault{Kind: cluster.Clog, Direction: schedule.DirectionOut}, `a message from node 1 to node [23] .* is held back`},
 		{cluster.Fault{Kind: cluster.Degrade, LatencyNs: 70 * ms}, `a message from .* takes 7\d\.?\d*ms$`},
 		{cluster.Fault{Kind: cluster.SyncErrors}, `a sync of journal\S+ on node 1 fails at \S+: input/output error$`},
 		{cluster.Fault{Kind: cluster.SlowDisk, LatencyNs: 70 * ms}, `a \w+ \w+ \S+ on node 1 at \S+ takes \d{2,3}\.?\d*ms$`},
 		{cluster.Fault{Kind: cluster.Freeze}, `the clock of node 1 is \d{3}ms behind`},
-		{cluster.Fault{Kind: cluster.Rot, Area: cluster.AreaJournal}, `damage on node 1: .* in journal`},
+		{cluster.Fault{Kind: cluster.Rot, Area: schedule.AreaJournal}, `damage on node 1: .* in journal`},
 	} {
 		s := cluster.Defaults(1)
 		s.DurationNs, s.Workload.ProducesPerMinute = 600*ms, 6000
@@ -35,7 +37,7 @@ func TestAStoryBeginsWithWhatTheFaultDid(t *testing.T) {
 		c.fault.AtNs, c.fault.ForNs, c.fault.Nodes = 200*ms, 300*ms, []uint64{1}
 		s.Faults = []cluster.Fault{c.fault}
 		var recorder story.Recorder
-		result, err := cluster.Run(s, recorder.Observe(cluster.Options{}))
+		result, err := cluster.Options{}.Run(s, recorder.Observe(runs.Options{}))
 		if err != nil {
 			t.Fatal(err)
 		}

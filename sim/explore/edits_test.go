@@ -1,4 +1,4 @@
-package enginetools
+package explore
 
 import (
 	"reflect"
@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 )
@@ -16,7 +17,7 @@ import (
 func reduced(t *testing.T, s cluster.Schedule, width int, fails func(*cluster.Schedule) bool) (cluster.Schedule, int) {
 	t.Helper()
 	runs := 0
-	best := explore.Reduce(s, Edits(), width, func(string) {}, func(candidates []cluster.Schedule) ([]bool, bool) {
+	best := core.Reduce(s, edits(), width, func(string) {}, func(candidates []cluster.Schedule) ([]bool, bool) {
 		out := make([]bool, len(candidates))
 		for i := range candidates {
 			if err := candidates[i].Validate(); err != nil {
@@ -79,7 +80,7 @@ func TestReduceFindsTheTwoFaultsThatMatter(t *testing.T) {
 		if !reflect.DeepEqual(small, alone) {
 			t.Errorf("seed %d: two workers come to\n%s\none comes to\n%s", seed, small.JSON(), alone.JSON())
 		}
-		if small.DurationNs > int64(4*time.Second) || small.Network != (cluster.Network{BaseNs: 200_000}) {
+		if small.DurationNs > int64(4*time.Second) || small.Network != (schedule.Network{BaseNs: 200_000}) {
 			t.Errorf("seed %d: it lasts %v with %+v", seed, time.Duration(small.DurationNs), small.Network)
 		}
 		for _, f := range small.Faults {
@@ -125,7 +126,7 @@ func TestReduceKeepsWhatIsNeeded(t *testing.T) {
 
 func TestReduceKeepsTheMachinesOfATest(t *testing.T) {
 	s := mixedSchedule(t, 4)
-	best := explore.Reduce(s, explore.Edits{}, 1, func(string) {}, func([]cluster.Schedule) ([]bool, bool) { return []bool{true}, true })
+	best := core.Reduce(s, core.Edits{}, 1, func(string) {}, func([]cluster.Schedule) ([]bool, bool) { return []bool{true}, true })
 	if best.Nodes != s.Nodes || best.Workload != s.Workload || len(best.Faults) != 0 {
 		t.Errorf("%s", best.JSON())
 	}
@@ -151,9 +152,9 @@ func TestFaultsStrikeRemainingNodes(t *testing.T) {
 	s.Faults = []cluster.Fault{
 		{Kind: cluster.Crash, Nodes: []uint64{2, 5}},
 		{Kind: cluster.Crash, Nodes: []uint64{4}},
-		{Kind: cluster.Partition, Role: cluster.RoleLeader, Group: 4, Count: 5},
+		{Kind: cluster.Partition, Role: schedule.RoleLeader, Group: 4, Count: 5},
 	}
-	small := explore.Edited(s, func(s *cluster.Schedule) { nodes(s, 3, 3); partitions(s, 2) })
+	small := core.Edited(s, func(s *cluster.Schedule) { nodes(s, 3, 3); partitions(s, 2) })
 	if err := small.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +173,7 @@ func TestFaultsStrikeRemainingGroups(t *testing.T) {
 	for name, test := range map[string]struct {
 		managed      bool
 		unreplicated int
-		edit         explore.Edit
+		edit         core.Edit
 		want         []uint64 // groups of the faults, which selected the groups 0 to 5 before
 	}{
 		"metadata group":            {true, 0, func(s *cluster.Schedule) { partitions(s, 2) }, []uint64{0, 1, 2, 0, 0, 3}},
@@ -185,9 +186,9 @@ func TestFaultsStrikeRemainingGroups(t *testing.T) {
 		s := cluster.Defaults(1)
 		s.Managed, s.Partitions, s.Unreplicated = test.managed, 4, test.unreplicated
 		for group := range uint64(6) {
-			s.Faults = append(s.Faults, cluster.Fault{Kind: cluster.Pause, Role: cluster.RoleLeader, Group: group})
+			s.Faults = append(s.Faults, cluster.Fault{Kind: cluster.Pause, Role: schedule.RoleLeader, Group: group})
 		}
-		small := explore.Edited(s, test.edit)
+		small := core.Edited(s, test.edit)
 		if err := small.Validate(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -1,4 +1,4 @@
-package story_test
+package enginestory_test
 
 import (
 	"fmt"
@@ -9,7 +9,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/sim/story"
+	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
+	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
 )
 
 const ms = 1_000_000
@@ -54,7 +55,7 @@ func told(s *story.Story) string {
 func TestFromHistory(t *testing.T) {
 	h := recorded()
 	found := checker.Check(h, checker.Options{}).Violations
-	s := story.FromHistory(h, found)
+	s := enginestory.FromHistory(h, found)
 	want := `10 client 1 nodes []: sends node 2 a batch of 2 records, the first is "a"
 11 client 1 nodes []: is told by node 2: stored at offset 0
 20 client 1 nodes []: sends node 2 the record "c"
@@ -98,7 +99,7 @@ func TestFromHistoryWithEvents(t *testing.T) {
 		{Seq: 1, AtNs: ms, Kind: checker.EventRecovered, Group: 4, Node: 3, Replica: 7, Term: 1},
 		{Seq: 2, AtNs: 2 * ms, Kind: checker.EventRole, Group: 4, Node: 3, Replica: 7, Term: 2, Role: checker.Leader},
 	}
-	s := story.FromHistory(h, nil)
+	s := enginestory.FromHistory(h, nil)
 	if got := told(s); !strings.HasPrefix(got, "1 client -1 nodes [3]: recovers term 1") || !strings.Contains(got, "becomes the leader of term 2") {
 		t.Errorf("got\n%s", got)
 	}
@@ -112,7 +113,7 @@ func TestFromHistoryWithEvents(t *testing.T) {
 // numbers are negative or very large.
 func TestFromHistoryOfAnotherRecorder(t *testing.T) {
 	h := recorded()
-	want := told(story.FromHistory(h, nil))
+	want := told(enginestory.FromHistory(h, nil))
 	for _, spoil := range []func(o *checker.Op){
 		func(o *checker.Op) { o.CallNs, o.ReturnNs = 0, 0 },
 		func(o *checker.Op) { o.CallNs = -o.CallNs },
@@ -122,7 +123,7 @@ func TestFromHistoryOfAnotherRecorder(t *testing.T) {
 		for i := range h.Ops {
 			spoil(&h.Ops[i])
 		}
-		s := story.FromHistory(h, checker.Check(h, checker.Options{}).Violations)
+		s := enginestory.FromHistory(h, checker.Check(h, checker.Options{}).Violations)
 		if got := told(s); withoutTimes(got) != withoutTimes(want) {
 			t.Errorf("got\n%s\nwant, at any times,\n%s", got, want)
 		}
@@ -131,14 +132,14 @@ func TestFromHistoryOfAnotherRecorder(t *testing.T) {
 		}
 	}
 	h.Ops[0].Client, h.Ops[1].Client = -5, math.MaxInt
-	s := story.FromHistory(h, nil)
+	s := enginestory.FromHistory(h, nil)
 	if s.Clients != 3 || s.Ops[0].Client != 0 || s.Ops[2].Client != 1 || s.Ops[1].Client != 2 {
 		t.Errorf("%d clients: %d, %d, %d", s.Clients, s.Ops[0].Client, s.Ops[2].Client, s.Ops[1].Client)
 	}
 	if h.Ops[0].Client != -5 {
 		t.Error("the history was changed")
 	}
-	if s := story.FromHistory(&checker.History{}, nil); len(s.Events) != 0 || s.EndNs != 0 {
+	if s := enginestory.FromHistory(&checker.History{}, nil); len(s.Events) != 0 || s.EndNs != 0 {
 		t.Errorf("an empty history: %+v", s)
 	}
 }
