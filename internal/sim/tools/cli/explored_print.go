@@ -9,7 +9,7 @@ import (
 )
 
 // printExplored prints which rare situations and faults the runs of a sweep have covered, and how
-// much they have probably missed. Reports of older versions have no such data.
+// much they have probably missed.
 func printExplored(w io.Writer, r *explore.Report) {
 	if r.Explored == nil {
 		return

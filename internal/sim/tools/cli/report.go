@@ -11,8 +11,9 @@ func newReport(r *explore.Registry) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "report REPORT",
 		Short: "Show a report that sweep or merge saved",
-		Long: "Show a report that sweep or merge saved. It may come from another build. The output\n" +
-			"and the exit code are the same as at the end of the sweep.",
+		Long: "Show a report that sweep or merge saved. It may come from another build, if\n" +
+			"that writes the same format. The output and the exit code are the same as at the end\n" +
+			"of the sweep.",
 		Example: "  sim report out/sweep.json --markdown out/sweep.md",
 		Args:    OneArg("the report that sim sweep --report saved"),
 		RunE: func(c *cobra.Command, args []string) error {

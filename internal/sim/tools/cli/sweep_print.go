@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -13,11 +12,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 )
 
-// Limits of what is printed. The report contains everything.
-const (
-	shownFailures = 20  // maximum number of kinds of failures
-	shownMessage  = 120 // maximum length of a message, in characters
-)
+// shownMessage is how many characters of a message are printed. The report contains all of them.
+const shownMessage = 120
 
 // printSweep prints a report that has its result.
 func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
@@ -25,11 +21,9 @@ func printSweep(w io.Writer, r *explore.Report, f *sweepOutput) {
 	printFigures(&figures, r, f)
 	printKnown(&figures, r, f.verbose)
 	fmt.Fprint(w, figures.String())
-	if len(r.Causes) > 0 && r.Failed > 0 {
+	if r.Failed > 0 {
 		const around = 7 // the lines before and after the causes
 		printCauses(w, r, f, max(twoScreens-around-strings.Count(figures.String(), "\n"), leastLines))
-	} else if r.Failed > 0 { // the report is from an older version
-		printFailures(w, r)
 	}
 	if r.Failed == 0 || r.Tolerates() {
 		minor := ""
@@ -165,8 +159,7 @@ func printEngine(w io.Writer, r *explore.Report, f *sweepOutput) {
 }
 
 // printTargets prints the metrics of a sweep, such as the time of a failover, beside the values
-// that they should reach. Reports of older versions lack this comparison, so nothing is printed for
-// them.
+// that they should reach.
 func printTargets(w io.Writer, r *explore.Report) {
 	if len(r.Targets) == 0 {
 		return
@@ -251,29 +244,6 @@ func printOracles(w io.Writer, r *explore.Report, all bool) {
 	}
 }
 
-func printFailures(w io.Writer, r *explore.Report) {
-	by := map[string]int{}
-	for _, f := range r.Failures {
-		by[f.Oracle]++
-	}
-	t := NewTable(w, "Failures: "+explore.Counts(by))
-	kept := map[explore.Job]string{}
-	for _, f := range r.Failures {
-		kept[f.Job] = f.Artefacts
-	}
-	kinds := r.KindsByCount()
-	for i, k := range kinds {
-		if i == shownFailures {
-			t.Row(fmt.Sprintf("and %d more kinds", len(kinds)-i))
-			break
-		}
-		where := cmp.Or(kept[k.First[0]], "no files saved")
-		t.Row(fmt.Sprintf("%d times", k.Count), k.Oracle, firstSeeds(k), where)
-		t.Row("", explore.Clip(k.Message, shownMessage))
-	}
-	t.End()
-}
-
 // printExcuses prints the first runs that passed with an excuse.
 func printExcuses(w io.Writer, title string, u *explore.Excuses) {
 	if u.Count == 0 {
@@ -288,23 +258,6 @@ func printExcuses(w io.Writer, title string, u *explore.Excuses) {
 		t.Row(fmt.Sprintf("and %d more", more))
 	}
 	t.End()
-}
-
-// firstSeeds lists the seeds of the first runs with this kind of failure. It names the scenario of
-// a run only if the run before it has a different one.
-func firstSeeds(k explore.FailureKind) string {
-	words := make([]string, len(k.First))
-	for i, job := range k.First {
-		words[i] = fmt.Sprintf("%s %d", job.Scenario, job.Seed)
-		if i > 0 && job.Scenario == k.First[i-1].Scenario {
-			words[i] = fmt.Sprint(job.Seed)
-		}
-	}
-	text := strings.Join(words, ", ")
-	if k.Count > uint64(len(k.First)) {
-		text += ", ..."
-	}
-	return text
 }
 
 // printProbes lists the situations that a sweep counts (runs.Probe): first those that never

@@ -23,7 +23,7 @@ type Cause struct {
 	// Pattern matches its runs, and is what sim known adds to the known failures.
 	Pattern known.Pattern `json:"pattern"`
 
-	// Smallest is the run that Story tells. Schedule is nil if no story was saved, as in the reports of older versions.
+	// Smallest is the run that Story tells. Schedule is nil if no story was saved.
 	Smallest Job                `json:"smallest"`
 	Schedule *schedule.Schedule `json:"schedule,omitempty"`
 	Story    string             `json:"story"`
@@ -106,7 +106,8 @@ func (r *Report) groups() (all []*group) {
 		}
 	}
 	usual := &frequencies{with: map[string]int{}}
-	for _, f := range r.allFailed() {
+	for run := range r.FailedRuns {
+		f := &r.FailedRuns[run]
 		usual.add(f)
 		leading := leadingGroups(&f.Run)
 		for i := range f.Violations {

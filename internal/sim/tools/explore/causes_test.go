@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -125,42 +124,6 @@ func TestAKnownFailureDoesNotHideNondeterminism(t *testing.T) {
 	}
 	if r.Judge(anything); r.Nondeterministic() != 2 {
 		t.Errorf("%d of 2 runs count as different: %+v", r.Nondeterministic(), r.Failures)
-	}
-}
-
-func TestAReleasedReportResumesAndMerges(t *testing.T) {
-	text, err := os.ReadFile("testdata/released-report.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	old, err := ParseReport(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	job := Job{"mixed", 5} // it fails in the way of the release, which kept only the first violation
-	old.To = job.Seed
-	old.add(job, failing(5), failureOf(finished{job: job, out: failing(5)}, "dir"))
-	old.Build, _ = Build() // no other binary has ever resumed a report
-
-	later := scriptedSweep(t, 8, "mixed")
-	later.From = 8
-	recent, err := later.Run(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	merged, err := Merge(old, recent)
-	if err != nil || len(merged.Causes) != 1 || len(merged.Causes[0].Runs) != 2 {
-		t.Fatalf("merged: %v, %+v", err, merged)
-	}
-	if merged.Judge(anything); merged.Failed != 1 || merged.Failures[0].Seed != 5 {
-		t.Errorf("a run of which only the first violation is known must stay failed: %+v", merged.Failures)
-	}
-
-	old.Scenarios, old.Failures[0].Scenario = []string{"good"}, "good"
-	resumed := scriptedSweep(t, 7, "good")
-	resumed.Resume, resumed.Shrink = old, UsualShrinkShare
-	if r, err := resumed.Run(t.Context()); err != nil || r.Seeds != 7 || r.Failed != 1 {
-		t.Errorf("resumed: %v, %+v", err, r)
 	}
 }
 

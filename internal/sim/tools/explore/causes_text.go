@@ -138,7 +138,8 @@ func (r *Report) failedTable() (head []string, rows [][]string) {
 			causes[job] = append(causes[job], fmt.Sprint(r.Causes[i].Number))
 		}
 	}
-	for _, f := range r.allFailed() {
+	for n := range r.FailedRuns {
+		f := &r.FailedRuns[n]
 		var faults []string
 		for _, kind := range f.Faults {
 			faults = append(faults, kind.Text)

@@ -183,7 +183,7 @@ func (e *examination) tasksOf(p *part) (all []*task) {
 		return n
 	}
 	want := func(s step, m *member) {
-		if m != nil && m.WallNs > 0 { // the reports of older versions do not say what a run costs
+		if m != nil && m.WallNs > 0 { // the cost of a run that never ended is not known
 			all = append(all, &task{step: s, part: p, of: m})
 		}
 	}

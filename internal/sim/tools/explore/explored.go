@@ -73,15 +73,8 @@ func (r *Report) addStruck(kind, phase string, n ProbeCount) {
 	r.Struck[kind][phase] = r.sum(r.Struck[kind][phase], n)
 }
 
-// includeStruck adds the counts in o.Struck to r.Struck. Reports of older versions have no such
-// counts. If one of the two reports lacks them, the sum is not known, and r.Struck becomes nil.
+// includeStruck adds the counts in o.Struck to r.Struck.
 func (r *Report) includeStruck(o *Report) {
-	if o.Struck == nil {
-		r.Struck = nil
-	}
-	if r.Struck == nil {
-		return
-	}
 	for kind, phases := range o.Struck {
 		for phase, n := range phases {
 			r.addStruck(kind, phase, n)
@@ -93,9 +86,6 @@ func (r *Report) includeStruck(o *Report) {
 // the first run that reached it must be one of the report's runs. Otherwise checkExplored returns
 // an error.
 func (r *Report) checkExplored() error {
-	if r.Struck == nil {
-		return nil // a report of an older version has nothing to check
-	}
 	for name, n := range r.reached() {
 		if n.Runs > r.Seeds || !r.covers(Job(n.First)) || !r.Done.has(r.number(Job(n.First))) {
 			return fmt.Errorf("%s: %d runs, the first is seed %d of %q, which contradicts the rest of the report", name, n.Runs, n.First.Seed, n.First.Scenario)
@@ -124,12 +114,8 @@ func (r *Report) reached() map[string]ProbeCount {
 }
 
 // Discoveries returns the behaviours (see Exploration) that the sweep reached. They are sorted by
-// the seed of the first run that reached them. Discoveries returns nil for reports of older
-// versions.
+// the seed of the first run that reached them.
 func (r *Report) Discoveries() []Discovery {
-	if r.Struck == nil {
-		return nil
-	}
 	var all []Discovery
 	for name, n := range r.reached() {
 		all = append(all, Discovery{Behaviour: name, ProbeCount: n, Number: r.number(Job(n.First))})
@@ -150,7 +136,7 @@ func (r *Report) Discoveries() []Discovery {
 }
 
 // explore computes the statistics of the behaviours that the sweep has reached so far (see
-// Exploration). It returns nil if there are none, or if an older version wrote the report.
+// Exploration). It returns nil if there are none.
 func (r *Report) explore() *Exploration {
 	all := r.Discoveries()
 	if len(all) == 0 {
@@ -211,7 +197,7 @@ type MatrixRow struct {
 }
 
 // Matrix returns a table that shows how often each kind of fault struck groups in each protocol
-// phase. It has no rows if the report is of an older version.
+// phase.
 func (r *Report) Matrix() Matrix {
 	var m Matrix
 	for _, p := range runs.GroupPhases() {

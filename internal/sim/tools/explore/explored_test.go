@@ -1,9 +1,7 @@
 package explore
 
 import (
-	"bytes"
 	"math"
-	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -93,30 +91,6 @@ func TestMatrixCountsRunsAndFaults(t *testing.T) {
 	}
 	if last := m.Phases[len(m.Phases)-1]; last != "unheard-of" || m.Rows[1].Counts[len(m.Phases)-1].Runs != 1 {
 		t.Errorf("the last phase is %s, row %+v", last, m.Rows[1])
-	}
-}
-
-// TestReportOfTheReleasedVersion checks that a report of version 1e04403 can still be read. It has
-// no counts of faults by protocol phase, so its page must not mention them.
-func TestReportOfTheReleasedVersion(t *testing.T) {
-	text, err := os.ReadFile("testdata/released-report.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := ParseReport(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.Seeds != 4 || r.explore() != nil || r.Discoveries() != nil || len(r.Matrix().Rows) != 0 {
-		t.Errorf("%d runs, explored %+v", r.Seeds, r.explore())
-	}
-	again, err := ParseReport(encode(t, r))
-	if err != nil || !reflect.DeepEqual(again, r) {
-		t.Errorf("written and read again: %+v, %v", again, err)
-	}
-	var page bytes.Buffer
-	if err := r.WriteMarkdown(&page); err != nil || strings.Contains(page.String(), "protocol phase") {
-		t.Errorf("its page mentions protocol phases, or %v", err)
 	}
 }
 

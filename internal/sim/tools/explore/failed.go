@@ -5,7 +5,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/lockstep-log/lockstep/internal/sim/known"
 	"github.com/lockstep-log/lockstep/internal/sim/schedule"
@@ -65,7 +64,8 @@ func (r *Report) addShown(job Job, o *Outcome) {
 	if o.shown != nil {
 		f.Run = *o.shown
 	}
-	if o.Oracle() == Nondeterminism { // its other violations may not happen again
+	// The other violations of a run that differs when it is repeated may not happen again.
+	if o.Oracle() == Nondeterminism || (o.shown == nil && len(o.Violations) > 0) {
 		f.Violations = []known.Violation{o.Violations[0].shown()}
 	}
 	if len(f.Violations) == 0 {
@@ -98,8 +98,7 @@ func (r *Report) addKnownRuns(name string, n int) {
 	}
 }
 
-// Judge applies a list of known failures to the runs of the report, in place of the list that it was made with. Runs in
-// the reports of older versions stay failed, because only their first violations are known.
+// Judge applies a list of known failures to the runs of the report, in place of the list that it was made with.
 func (r *Report) Judge(list known.List) {
 	r.Result = nil
 	patterns := map[string]*known.Pattern{}
@@ -184,26 +183,19 @@ func (r *Report) checkFailed() error {
 			return fmt.Errorf("the failed run of seed %d of %q has no violation, is out of order, or the report does not cover it", f.Seed, f.Scenario)
 		}
 	}
+	described := map[Job]bool{}
+	for i := range r.FailedRuns {
+		described[r.FailedRuns[i].Job] = true
+	}
+	for _, f := range r.Failures {
+		if !described[f.Job] {
+			return fmt.Errorf("it lacks the violations of seed %d of %q; %s", f.Seed, f.Scenario, sweepAgain)
+		}
+	}
 	for i := range r.Samples {
 		if s := &r.Samples[i]; s.Index < 0 || s.Index >= len(s.Run.Violations) {
 			return fmt.Errorf("the sample of seed %d of %q lacks its violation", s.Seed, s.Scenario)
 		}
 	}
 	return nil
-}
-
-// allFailed returns Report.FailedRuns and, as far as they are known, the failures from reports of older versions.
-func (r *Report) allFailed() (all []*FailedRun) {
-	has := map[Job]bool{}
-	for i := range r.FailedRuns {
-		all, has[r.FailedRuns[i].Job] = append(all, &r.FailedRuns[i]), true
-	}
-	for _, f := range r.Failures {
-		if !has[f.Job] {
-			message, _, _ := strings.Cut(f.Message, artefactsMark)
-			all = append(all, &FailedRun{Job: f.Job, Hash: f.Hash, Run: known.Run{Violations: []known.Violation{{Oracle: f.Oracle, Message: message}}}})
-		}
-	}
-	slices.SortStableFunc(all, func(a, b *FailedRun) int { return r.compareJobs(a.Job, b.Job) })
-	return all
 }

@@ -19,17 +19,15 @@ var sweepHTML string
 
 var sweepPage = template.Must(template.New("sweep").Parse(sweepHTML))
 
-// WriteHTML writes the report as one HTML page, which needs no other file and no network. Reports of
-// older versions do not say what was explored, so their pages are shorter.
+// WriteHTML writes the report as one HTML page, which needs no other file and no network.
 func (r *Report) WriteHTML(w io.Writer) error {
 	p := &sweepView{
 		Title: r.headline(), Failed: r.result().ExitCode != ExitPassed, Untested: r.result().Untested,
 		Programs: r.Programs, Several: len(r.Scenarios) > 1, About: r.about(),
-		Tiles: r.tiles(), Kinds: r.failedKinds(), MoreKinds: max(len(r.Kinds)-shownKinds, 0),
+		Tiles:         r.tiles(),
 		TargetColumns: TargetColumns(), Probes: r.probeGroups(), Legend: heatLegend, Tried: r.triedView(),
 	}
 	if len(r.Causes) > 0 {
-		p.Kinds = nil
 		p.CausesTitle = r.CausesTitle()
 		p.Causes = r.causeViews(0)
 	}
@@ -63,22 +61,20 @@ func (r *Report) WriteHTML(w io.Writer) error {
 
 // sweepView has everything that sweep.html shows.
 type sweepView struct {
-	Title     string
-	Failed    bool
-	Untested  []string
-	Programs  bool
-	Several   bool // the sweep has several scenarios
-	About     string
-	Tiles     []tile
-	Kinds     []failedKind
-	MoreKinds int
+	Title    string
+	Failed   bool
+	Untested []string
+	Programs bool
+	Several  bool // the sweep has several scenarios
+	About    string
+	Tiles    []tile
 
 	CausesTitle string
-	Causes      []causeView // they take the place of Kinds
+	Causes      []causeView
 	Failures    []plainTable
 
 	Tried    *triedView
-	Explored *Exploration // nil for programs and in old reports, which have no Columns, Families and Curve either
+	Explored *Exploration // nil for programs, which have no Columns, Families and Curve either
 	Phases   []runs.GroupPhase
 	Columns  []string
 	Families []heatFamily
@@ -102,11 +98,6 @@ type plainTable struct {
 type tile struct{ Number, Text string }
 
 // failedKind is a kind of failure with the command that repeats its first run.
-type failedKind struct {
-	FailureKind
-	Command string
-}
-
 func (r *Report) about() string {
 	words := []string{strings.Join(r.Scenarios, ", "), fmt.Sprintf("seeds %d to %d", r.From, r.To)}
 	if r.Shard != (Shard{}) {
@@ -156,15 +147,6 @@ func lifetime(ns int64) string {
 		}
 	}
 	return d.Round(time.Second).String()
-}
-
-func (r *Report) failedKinds() []failedKind {
-	var all []failedKind
-	for _, k := range r.KindsByCount()[:min(len(r.Kinds), shownKinds)] {
-		k.Message = Clip(k.Message, shownText)
-		all = append(all, failedKind{k, fmt.Sprintf("%s --seed %d --scenario %s", Command("sim", "run", r.File), k.First[0].Seed, k.First[0].Scenario)})
-	}
-	return all
 }
 
 // heatLevel is a colour of the heat map. Text says which numbers of runs have this colour, such as
@@ -230,8 +212,6 @@ func (r *Report) heatCell(name string, n ProbeCount) heatCell {
 	cell := heatCell{Name: name, Level: heatOf(n.Runs), Runs: thousands(n.Runs), Hint: name + ": never"}
 	if n.Runs > 0 {
 		cell.Hint = fmt.Sprintf("%s: in %s of %s runs, %s times", name, cell.Runs, thousands(r.Seeds), thousands(n.Times))
-	}
-	if n.First != (RunName{}) {
 		cell.Hint += fmt.Sprintf("; first in seed %d of %s", n.First.Seed, n.First.Scenario)
 	}
 	return cell

@@ -31,6 +31,7 @@ func shown() *Report {
 	r.To = 6
 	r.add(Job{"mixed", 6}, failing(6), failureOf(finished{job: Job{"mixed", 6}, out: failing(6)}, "dir"))
 	r.elapsed(int64(time.Second))
+	r.Conclude()
 	r.Explored = r.explore()
 	return r
 }
@@ -54,20 +55,6 @@ func TestPageShowsWhatTheReportHas(t *testing.T) {
 		if strings.Contains(page, outside) {
 			t.Errorf("the page refers to another file or to the network: %s", outside)
 		}
-	}
-}
-
-func TestPageOfTheReleasedVersion(t *testing.T) {
-	text, err := os.ReadFile("testdata/released-report.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := ParseReport(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if page := htmlOf(t, r); !strings.Contains(page, "Either an older version made it") || strings.Contains(page, "<svg") {
-		t.Error("the page does not say that the report is older, or has a curve all the same")
 	}
 }
 

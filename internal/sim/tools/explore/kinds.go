@@ -67,8 +67,3 @@ func (r *Report) countKind(s Signature, job Job) {
 func (r *Report) compareJobs(a, b Job) int {
 	return cmp.Or(cmp.Compare(r.number(a), r.number(b)), cmp.Compare(a.Scenario, b.Scenario))
 }
-
-// KindsByCount returns the kinds of failures, the most frequent first.
-func (r *Report) KindsByCount() []FailureKind {
-	return slices.SortedStableFunc(slices.Values(r.Kinds), func(a, b FailureKind) int { return cmp.Compare(b.Count, a.Count) })
-}

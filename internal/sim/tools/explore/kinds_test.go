@@ -37,9 +37,6 @@ func TestFailuresAreCountedBySignature(t *testing.T) {
 	if !reflect.DeepEqual(r.Kinds, want) {
 		t.Errorf("got  %+v\nwant %+v", r.Kinds, want)
 	}
-	if most := r.KindsByCount()[0]; most.Count != 18 {
-		t.Errorf("the most frequent one is %+v", most)
-	}
 	if got, err := ParseReport(encode(t, r)); err != nil || !reflect.DeepEqual(got.Kinds, want) {
 		t.Errorf("from the file %+v, %v", got, err)
 	}

@@ -24,11 +24,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	p.figures(r)
 	p.targets(r)
 	p.table(SlowTitle, []string{"run", "what", "longest"}, r.SlowRows())
-	if len(r.FailedRuns)+len(r.Known) > 0 {
-		p.causes(r)
-	} else { // as in the reports of older versions
-		p.failures(r)
-	}
+	p.causes(r)
 	p.excuses("Unrecoverable: the disks prove that no correct system could have recovered", "proof", &r.Unrecoverable)
 	if !r.Programs {
 		p.excuses(NothingDuringFaults, "reason", &r.Unproven)
@@ -139,18 +135,6 @@ const (
 	shownText  = 400 // maximum length of a message, in characters
 )
 
-func (p *Markdown) failures(r *Report) {
-	var rows [][]string
-	for i, k := range r.KindsByCount() {
-		if i == shownKinds {
-			rows = append(rows, []string{"", "", "", fmt.Sprintf("and %d more kinds", len(r.Kinds)-i)})
-			break
-		}
-		rows = append(rows, []string{fmt.Sprint(k.Count), k.Oracle, fmt.Sprintf("%s %d", k.First[0].Scenario, k.First[0].Seed), Clip(k.Message, shownText)})
-	}
-	p.table("Failures by signature", []string{"times", "oracle", "first", "message"}, rows)
-}
-
 func (p *Markdown) excuses(title, why string, u *Excuses) {
 	var rows [][]string
 	for _, e := range u.First {
@@ -162,7 +146,7 @@ func (p *Markdown) excuses(title, why string, u *Excuses) {
 	p.table(title, []string{"run", why}, rows)
 }
 
-// explored prints what the sweep has covered. It prints nothing for programs, or for reports of older versions.
+// explored prints what the sweep has covered. It prints nothing for programs.
 func (p *Markdown) explored(r *Report) {
 	if r.Explored == nil || r.Programs {
 		return

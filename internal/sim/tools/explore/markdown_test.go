@@ -25,13 +25,12 @@ func TestTheMarkdownPage(t *testing.T) {
 		Commands: []string{"out/sim sweep --seeds 5..9"},
 	}
 	r.Probes = map[string]ProbeCount{"a/never": {}, "a/often": {7, 12345, RunName{"mixed", 5}}, "a/once": {1, 1, RunName{"mixed", 5}}}
-	r.Failures[0].Message, r.Kinds = "a | b", nil
-	r.addKind(&r.Failures[0])
+	r.Conclude()
 	text := written(t, r)
 	order(t, text, "# Sweep of 2026-11-24: 2 of 7 runs failed\n", "| version | c0ffee |", "| built with | go1.26.8 for linux/amd64, 2 cores; binary build |",
 		"| command | `out/sim sweep --seeds 5..9` |", "| seeds | 5 to 9, each over mixed, other |", "| runs | 7 of 10: 5 passed, 2 failed |",
 		"| virtual time | 7m0s in all clusters together, 7,000 events recorded |", "| elections | 14; 7 measured", "| failover | none measured |",
-		"| audit of determinism | 0 runs", "| hashes | ", "## Failures by signature", "| 1 | lost-write | other 6 | a \\| b |",
+		"| audit of determinism | 0 runs", "| hashes | ", "### Cause 1\n", "## Failed runs", "| other 6 | 1 |",
 		"## Faults\n", "| crash | 7 |", "## Oracles", "| lost-write | 35 | 2 |", "## Probes: 2 reached, 0 rare, 1 never",
 		"| a/never | 0 | 0 | never |", "| a/once | 1 | 1 |  |", "| a/often | 7 | 12,345 |  |",
 		"git checkout c0ffee\n", "\nout/sim sweep --seeds 5..9\n")
@@ -39,7 +38,6 @@ func TestTheMarkdownPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	read.Kinds = r.Kinds
 	if again := written(t, read); again != text {
 		t.Errorf("of its file:\n%s\nof the report:\n%s", again, text)
 	}

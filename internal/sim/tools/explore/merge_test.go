@@ -23,6 +23,7 @@ func sweptShard(from, to uint64, shard Shard) *Report {
 		}
 		r.add(job, out, failureOf(finished{job: job, out: out}, "dir"))
 	}
+	r.Conclude()
 	r.elapsed(1e9)
 	r.Complete, r.Explored = true, r.explore()
 	return r

@@ -111,8 +111,6 @@ type Outcome struct {
 	Unrecorded bool `json:"unrecorded,omitempty"`
 	// Programs says that programs ran on the machines, in place of the engine's nodes.
 	Programs bool `json:"programs,omitempty"`
-	// OwnGuest is never set. It remains because package sim/explore has released it.
-	OwnGuest bool `json:"ownGuest,omitempty"`
 	// ran is the result of such a run if it took place in this process, and otherwise nil.
 	ran *runs.Result
 	// shown is what a report keeps of a run with violations.

@@ -14,8 +14,7 @@ import (
 type ProbeCount struct {
 	Runs  uint64 `json:"runs"` // number of runs with at least one occurrence
 	Times uint64 `json:"times"`
-	// First is the run with the lowest seed in which the situation or fault occurred. Reports of
-	// older versions do not have it.
+	// First is the run with the lowest seed in which the situation or fault occurred.
 	First RunName `json:"first,omitzero"`
 }
 

@@ -72,7 +72,7 @@ func TestProbesAddUp(t *testing.T) {
 	if err != nil || !maps.Equal(read.Probes, r.Probes) {
 		t.Errorf("read back %v, %v", read, err)
 	}
-	null := `{"version": 1, "from": 1, "to": 1, "scenarios": ["x"], "probes": null}`
+	null := `{"version": 1, "from": 1, "to": 1, "scenarios": ["x"], "struck": {}, "probes": null}`
 	if _, err := ParseReport([]byte(null)); err == nil || !strings.Contains(err.Error(), "probes are null") {
 		t.Errorf("a report without probes: %v", err)
 	}

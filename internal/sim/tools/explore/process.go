@@ -19,9 +19,6 @@ type Budget struct {
 	// Wall is the maximum real time of the run. With 0, it may take any time, as long as its simulated time passes.
 	Wall        time.Duration
 	MemoryBytes int64 // maximum resident memory of the worker
-	// Processor is the maximum processor time of the run. 0 means no limit. Unlike Wall, it does
-	// not depend on what else the machine does.
-	Processor time.Duration
 }
 
 // DefaultBudget is enough for a slow and busy machine. Usually a run takes well below a
@@ -141,7 +138,6 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 	}
 	used := time.NewTicker(200 * time.Millisecond)
 	defer used.Stop()
-	before, _ := processes.Of(p.cmd.Process.Pid)
 	for {
 		select {
 		case r, ok := <-p.replies:
@@ -166,14 +162,10 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 			}
 			return r.Outcome, !r.Last, nil
 		case <-used.C:
-			processor, memory := processes.Of(p.cmd.Process.Pid)
+			_, memory := processes.Of(p.cmd.Process.Pid)
 			if memory > p.budget.MemoryBytes {
 				p.kill()
 				return died(req.Job, Memory, fmt.Sprintf("the worker used more than its budget of %d MiB", p.budget.MemoryBytes>>20)), false, nil
-			}
-			if limit := p.budget.Processor; limit > 0 && processor-before > limit {
-				p.kill()
-				return died(req.Job, Hang, fmt.Sprintf("no result after %v of processor time", limit)), false, nil
 			}
 		case <-look:
 			if stall.Look() >= p.patience {

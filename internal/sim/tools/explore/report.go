@@ -41,7 +41,7 @@ type Report struct {
 	Complete bool `json:"complete"`
 	// Accepted is Registry.Accepted.
 	Accepted []string `json:"accepted,omitempty"`
-	// Result is nil while the sweep runs, and in reports of older versions.
+	// Result is nil while the sweep runs.
 	Result *SweepResult `json:"result,omitempty"`
 
 	Seeds    uint64    `json:"seeds"` // number of runs that ended, one for each seed and scenario
@@ -52,7 +52,7 @@ type Report struct {
 	Kinds []FailureKind `json:"failureKinds"`
 
 	// FailedRuns has what each run with violations has shown, in the order of their seeds. Samples has the schedules that were
-	// shrunk for some of these violations, and the stories. Reports of older versions have neither.
+	// shrunk for some of these violations, and the stories.
 	FailedRuns []FailedRun `json:"failedRuns,omitempty"`
 	Samples    []Sample    `json:"samples,omitempty"`
 	// Causes and KnownMatches are computed from these when a sweep ends: see Conclude.
@@ -69,7 +69,7 @@ type Report struct {
 	// first of them. In these runs, recovery was proven to be impossible.
 	Unrecoverable Excuses `json:"unrecoverable"`
 	// Unproven counts the runs that passed although no operation succeeded while faults lasted, and
-	// lists the first of them. Reports of older versions do not have it.
+	// lists the first of them.
 	Unproven Excuses `json:"unproven,omitzero"`
 
 	Audited uint64 `json:"audited"` // number of runs that were repeated
@@ -89,8 +89,7 @@ type Report struct {
 	UnrecordedOps int `json:"unrecordedOps,omitempty"`
 	// Probes has the count of each runs.Probe of the build, including those that never occurred.
 	Probes map[string]ProbeCount `json:"probes"`
-	// Struck says how often each kind of fault struck groups in each protocol phase. Reports of
-	// older versions do not have it.
+	// Struck says how often each kind of fault struck groups in each protocol phase.
 	Struck map[string]map[string]ProbeCount `json:"struck,omitzero"`
 	// Explored is computed from Probes and Struck whenever the report is saved.
 	Explored *Exploration `json:"explored,omitempty"`
@@ -98,10 +97,10 @@ type Report struct {
 	Tried *Tried `json:"tried,omitempty"`
 
 	Oracles []Verdict `json:"oracles"`
-	// Shares says for each oracle, by name, how often it could have failed. Reports of older versions do not have it.
+	// Shares says for each oracle, by name, how often it could have failed.
 	Shares  []Share      `json:"shares,omitempty"`
 	Metrics SweepMetrics `json:"metrics"`
-	// Targets compares the metrics with their targets. Reports of older versions have none.
+	// Targets compares the metrics with their targets.
 	Targets []Target `json:"targets,omitempty"`
 	// Hashes is a digest of the trace hashes of all runs. It does not depend on the order in
 	// which they ended, so equal sweeps of the same build have the same digest.
@@ -135,7 +134,7 @@ type Failure struct {
 	Job
 	Oracle  string `json:"oracle"` // the oracle of the first violation
 	Message string `json:"message"`
-	// Severity is Serious or Minor. It is set when the sweep ends, and reports of older versions do not have it.
+	// Severity is Serious or Minor. It is set when the sweep ends.
 	Severity string `json:"severity,omitempty"`
 	Hash     Hash   `json:"hash"`
 	// Schedule is the path of the saved schedule. It is empty if the file could not be written.
@@ -145,6 +144,9 @@ type Failure struct {
 }
 
 const reportVersion = 1
+
+// sweepAgain ends the message about a report that lacks something which every sweep writes.
+const sweepAgain = "if an earlier release of sim wrote it, use that release, or sweep again"
 
 // ErrReport means that a report is not valid, or that a sweep cannot resume it, for example because
 // it belongs to a different sweep. The errors that ParseReport and Sweep.Run return in these cases
@@ -309,11 +311,16 @@ func ReadReport(path string) (*Report, error) {
 // ParseReport reads and checks a report that Write wrote.
 func ParseReport(b []byte) (*Report, error) {
 	r := newReport("", 0, 0, Shard{}, nil)
-	r.Struck = nil // the file may be from an older version without this table
+	r.Struck = nil // so that check notices if the file lacks it
 	b = input.JSON(b, reflect.TypeFor[Report]())
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
-	if err := d.Decode(r); err != nil {
+	err := d.Decode(r)
+	if r.Version != reportVersion { // that also explains fields that do not fit
+		return nil, fmt.Errorf("%w: its format has version %d, but this sim reads version %d; "+
+			"use the sim that wrote it, or sweep again", ErrReport, r.Version, reportVersion)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%w: byte %d: %w", ErrReport, d.InputOffset(), input.Unfit(b, err))
 	}
 	if len(bytes.TrimSpace(b[d.InputOffset():])) > 0 {
@@ -323,7 +330,6 @@ func ParseReport(b []byte) (*Report, error) {
 		return nil, fmt.Errorf("%w: %w", ErrReport, err)
 	}
 	r.groupKinds() // Kinds is not read from the file
-	r.rateCauses() // the reports of older versions have no severities
 	return r, nil
 }
 
@@ -343,8 +349,8 @@ func IsReport(r io.Reader) bool {
 
 func (r *Report) check() error {
 	switch {
-	case r.Version != reportVersion:
-		return fmt.Errorf("it has version %d, but this binary reads version %d", r.Version, reportVersion)
+	case r.Struck == nil:
+		return errors.New(`it lacks the field "struck"; ` + sweepAgain)
 	case r.From > r.To || r.To-r.From >= maxSeeds || len(r.Scenarios) == 0 || len(r.Scenarios) > maxScenarios:
 		return fmt.Errorf("invalid range: seeds %d..%d over %d scenarios", r.From, r.To, len(r.Scenarios))
 	case r.Shard.Valid() != nil:

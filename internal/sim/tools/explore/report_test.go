@@ -2,6 +2,7 @@ package explore
 
 import (
 	"bytes"
+	"encoding/json"
 	"encoding/xml"
 	"errors"
 	"math"
@@ -156,6 +157,30 @@ func TestBadReports(t *testing.T) {
 	} {
 		if _, err := ParseReport([]byte(text)); !errors.Is(err, ErrReport) {
 			t.Errorf("%s: got %v, want ErrReport", name, err)
+		}
+	}
+}
+
+func TestAReportOfAnotherReleaseIsRefusedWithTheCause(t *testing.T) {
+	for says, change := range map[string]func(fields map[string]any){
+		"its format has version 2, but this sim reads version 1": func(fields map[string]any) {
+			fields["version"] = 2
+			fields["added"] = true
+		},
+		`lacks the field "struck"; if an earlier release`: func(fields map[string]any) { delete(fields, "struck") },
+		`violations of seed 6 of "other"; if an earlier`:  func(fields map[string]any) { delete(fields, "failedRuns") },
+	} {
+		var fields map[string]any
+		if err := json.Unmarshal(encode(t, sampleReport()), &fields); err != nil {
+			t.Fatal(err)
+		}
+		change(fields)
+		text, err := json.Marshal(fields)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := ParseReport(text); !errors.Is(err, ErrReport) || !strings.Contains(err.Error(), says) {
+			t.Errorf("got %v, want %q", err, says)
 		}
 	}
 }

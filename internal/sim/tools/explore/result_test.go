@@ -54,13 +54,15 @@ func TestTheTextOfUsersStaysText(t *testing.T) {
 	r := sampleReport()
 	r.Programs = true
 	r.Probes[runs.Sometimes+text] = ProbeCount{}
-	r.Kinds[0].Message = text
+	r.Unrecoverable.add(r, r.job(0), text)
+	r.FailedRuns[0].Violations[0].Message = text
+	r.Conclude()
 	r.Origin = Origin{Commit: "c0ffee", Commands: []string{text}}
 	var markdown, html strings.Builder
 	if err := errors.Join(r.WriteMarkdown(&markdown), r.WriteHTML(&html)); err != nil {
 		t.Fatal(err)
 	}
-	if page := markdown.String(); strings.Count(page, escaped) != 2 || strings.Count(page, "````") != 4 || strings.ContainsAny(page, "\x1b\u202e") {
+	if page := markdown.String(); strings.Count(page, escaped) != 2 || strings.Count(page, "````") != 6 || strings.ContainsAny(page, "\x1b\u202e") {
 		t.Error(page)
 	}
 	if page := html.String(); !strings.Contains(page, "&lt;b&gt; [a]") || strings.ContainsAny(page, "\x1b\u202e") {

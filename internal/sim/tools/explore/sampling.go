@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -110,7 +109,7 @@ func (w *sampling) accepts(s Sample) bool {
 	if s.Signature != w.signature || slices.ContainsFunc(s.Needs.Faults, func(kind string) bool { return severe(kind) && !w.has.has(kind) }) {
 		return false
 	}
-	if !saysAlike(s.Run.Violations[s.Index].Said, cmp.Or(w.said, s.Run.Violations[s.Index].Said)) { // older reports lack it
+	if !saysAlike(s.Run.Violations[s.Index].Said, w.said) {
 		return false
 	}
 	slid := slices.ContainsFunc(s.Run.Violations, func(v known.Violation) bool { return v.Known != "" && !slices.Contains(w.names, v.Known) })

@@ -61,7 +61,8 @@ func (p *page) severity(o *Outcome) {
 // violated returns the oracles that each run has violated, apart from its known failures.
 func (r *Report) violated() map[Job][]string {
 	all := map[Job][]string{}
-	for _, f := range r.allFailed() {
+	for n := range r.FailedRuns {
+		f := &r.FailedRuns[n]
 		for _, v := range f.Violations {
 			if v.Known == "" && !slices.Contains(all[f.Job], v.Oracle) {
 				all[f.Job] = append(all[f.Job], v.Oracle)

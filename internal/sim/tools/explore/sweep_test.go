@@ -355,21 +355,3 @@ func TestScenariosAreLookedUp(t *testing.T) {
 		t.Errorf("names %q", r.Names())
 	}
 }
-
-// TestProcessorTimeIsLimited checks that a run that never ends is stopped when it has used up its
-// processor time, long before the limit of its wall-clock time.
-func TestProcessorTimeIsLimited(t *testing.T) {
-	t.Parallel()
-	cmd, err := scriptedCommand("yes")()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := startProcess(cmd, Budget{Wall: time.Hour, MemoryBytes: 1 << 30, Processor: 100 * time.Millisecond})
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, alive, err := p.ask(t.Context(), request{Job: Job{"endless", 1}})
-	if err != nil || alive || out.Oracle() != Hang || !strings.Contains(out.Violations[0].Message, "processor time") {
-		t.Errorf("alive %v, %v, %+v", alive, err, out)
-	}
-}

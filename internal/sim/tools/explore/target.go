@@ -103,11 +103,6 @@ func (r *Report) firstViolator(oracle string) Job {
 			return f.Job
 		}
 	}
-	for _, f := range r.Failures { // reports of older versions have only these
-		if f.Oracle == oracle {
-			return f.Job
-		}
-	}
 	return Job{}
 }
 
@@ -207,10 +202,10 @@ func percentText(pct float64, all bool) string {
 	return "100%"
 }
 
-// word returns the verdict. In reports of older versions, Met may be true although the required value is missed.
+// word returns the verdict.
 func (t *Target) word() string {
 	switch {
-	case *t.PlanMet && *t.Met:
+	case *t.Met:
 		return "met"
 	case *t.PlanMet:
 		return "required value met, target missed"
