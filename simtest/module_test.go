@@ -124,12 +124,10 @@ func TestGoTestSeesTheInputsOfReplicated(t *testing.T) {
 	expect(seen, []string{"SIM_SEEDS=1..1", "INPUT=second"})
 }
 
-// TestProgramsUnderTheirOldName checks that simtest.Programs works, and has the commands of the engine.
-func TestProgramsUnderTheirOldName(t *testing.T) {
+// TestProgramsRunInAUsersModule checks simtest.Programs, whose test binary also contains the engine.
+func TestProgramsRunInAUsersModule(t *testing.T) {
 	shorttest.OnlyLong(t, "it compiles the engine once more, for the simulation")
 	expect := goTestIn(t, newModule(t, usersTest(`"time"; "github.com/lockstep-log/lockstep/simtest"`, usersPrograms)))
 	expect("ok ", nil)
 	expect(seen, []string{"INPUT=second"})
-	expect("ok ", nil, "-args", "crashpoints", "--help")
-	expect("ok ", nil, "-args", "shrink", "--go-test=x", "--help")
 }

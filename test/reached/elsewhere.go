@@ -31,7 +31,7 @@ var elsewhere = []exception{
 	{dir: "internal/sim/programs/clusterfile", names: "TestRealRunners", step: "suites"},
 	{dir: "internal/sim/programs/whole", names: "TestMappedMemoryIsLimited|TestADiskHasALimit|TestAHangIsNamedWithItsStack", step: "program-test", long: true},
 	{dir: "sim/cli", names: "TestGitBisectFindsTheCommit", step: "bisect"},
-	{dir: "simtest", names: "TestProgramsUnderTheirOldName", step: "test", long: true},
+	{dir: "simtest", names: "TestProgramsRunInAUsersModule", step: "test", long: true},
 	{dir: "test/chaos", names: "TestOverload", step: byHand}, // it needs 50 GB of the disk
 	{dir: "test/clients", names: ".*(Killed|Restart|Features|Suite|Tool|DoesNotExist).*", step: "clients"},
 	{dir: "test/deploy", names: "TestSweepOfPrograms.*|TestInstallFromAClone", step: "deploy", long: true},

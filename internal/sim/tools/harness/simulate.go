@@ -32,9 +32,8 @@ type Tool struct {
 	Command func(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int
 }
 
-// ProgramsTool returns the tool for a simulation of programs. Package simtest replaces it by a function that adds the
-// commands of the engine, because a test that imports that package compiles them anyway.
-var ProgramsTool = func(r *explore.Registry) *Tool {
+// ProgramsTool returns the tool for a simulation of programs.
+func ProgramsTool(r *explore.Registry) *Tool {
 	return &Tool{r, (&cli.Tool{Registry: r, Version: version.Text()}).Run}
 }
 
