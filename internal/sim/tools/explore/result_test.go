@@ -62,10 +62,12 @@ func TestTheTextOfUsersStaysText(t *testing.T) {
 	if err := errors.Join(r.WriteMarkdown(&markdown), r.WriteHTML(&html)); err != nil {
 		t.Fatal(err)
 	}
-	if page := markdown.String(); strings.Count(page, escaped) != 2 || strings.Count(page, "````") != 6 || strings.ContainsAny(page, "\x1b\u202e") {
+	page := markdown.String()
+	if strings.Count(page, escaped) != 2 || strings.Count(page, "````") != 6 ||
+		strings.ContainsAny(page, "\x1b\u202e") {
 		t.Error(page)
 	}
-	if page := html.String(); !strings.Contains(page, "&lt;b&gt; [a]") || strings.ContainsAny(page, "\x1b\u202e") {
+	if page = html.String(); !strings.Contains(page, "&lt;b&gt; [a]") || strings.ContainsAny(page, "\x1b\u202e") {
 		t.Error(page)
 	}
 }
