@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // Limits of a configuration.

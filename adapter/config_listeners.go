@@ -11,7 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/kafka"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // KafkaListenerConfig describes one port for Kafka clients.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/lockstep-log/lockstep/adapter/secure"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // TLSConfig is the section tls of a configuration file. The files are in PEM format. They are read again

@@ -20,10 +20,10 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/adapter/rpc"
-	"github.com/lockstep-log/lockstep/buildinfo"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quota"
+	"github.com/lockstep-log/lockstep/internal/buildinfo"
 )
 
 //go:embed console.html

@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/internal/durable"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // DevConfig configures a cluster that runs on loopback in one process.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/adapter/secure"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // This file decides what other machines get from the ports of a node. A port that they can reach needs logins, client

@@ -13,8 +13,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/input"
 	"github.com/lockstep-log/lockstep/internal/durable"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // Format prepares the configured data directory for the node. The directory must be empty or absent.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/rpc"
 	"github.com/lockstep-log/lockstep/adapter/secure"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // A cluster is only as well protected as its most open node. So each node reports how it protects its port. The status

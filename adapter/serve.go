@@ -10,10 +10,10 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"github.com/lockstep-log/lockstep/buildinfo"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/wal"
+	"github.com/lockstep-log/lockstep/internal/buildinfo"
 )
 
 // stopTime is the maximum duration of a clean stop. After it, the node is killed.

@@ -9,7 +9,7 @@ import (
 	"io"
 	"reflect"
 
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // If a file does not have the format of a history, ReadHistory returns an error that wraps one of

@@ -3,7 +3,7 @@ package checker
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/checker/excuse"
 )
 
 // The excuses of the oracles that judge a history.

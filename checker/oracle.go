@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/excuse"
+	"github.com/lockstep-log/lockstep/checker/excuse"
 )
 
 // The names of the oracles.

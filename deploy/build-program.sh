@@ -19,7 +19,7 @@ case $program/$platform in
   sim/linux/amd64 | sim/linux/arm64)
     workloads=$(mktemp -d)
     trap 'rm -rf "$workloads"' EXIT
-    GOOS='' GOARCH='' go run -trimpath ./internal/sim/programs/workloads/compile "${platform#*/}" "$workloads"
+    GOOS='' GOARCH='' go run -trimpath ./sim/programs/workloads/compile "${platform#*/}" "$workloads"
     flags+=(-overlay "$workloads/overlay.json")
     ;;
 esac

@@ -12,8 +12,8 @@ import (
 
 // world is a simulated disk that one process has mounted.
 type world struct {
-	kernel *sim.Kernel
-	disk   *diskmodel.Disk
+	scheduler *sim.Scheduler
+	disk      *diskmodel.Disk
 }
 
 func newWorld(seed uint64) *world {
@@ -27,7 +27,7 @@ func (w *world) Do(f func()) { f() }
 
 func (w *world) Until(cond func() bool) bool {
 	for !cond() {
-		if !w.kernel.Step() {
+		if !w.scheduler.Step() {
 			return false
 		}
 	}
@@ -49,5 +49,5 @@ func TestDiskConformsDelayed(t *testing.T) {
 type late struct{ *world }
 
 func (w late) Disk() env.Disk {
-	return w.disk.Mount(func(f func()) { w.kernel.After(1e6, f) })
+	return w.disk.Mount(func(f func()) { w.scheduler.After(1e6, f) })
 }

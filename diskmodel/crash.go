@@ -15,7 +15,7 @@ func (d *Disk) Crash() {
 		return
 	}
 	d.stats.Crashes++
-	d.kernel.Record(sim.KindDisk, d.entity, uint64(opCrash)<<traceKindShift, 0, nil)
+	d.scheduler.Record(sim.KindDisk, d.entity, uint64(opCrash)<<traceKindShift, 0, nil)
 	d.cutOff(&d.dirSyncs, 0)
 	d.cutOff(&d.entries, 0)
 	for _, n := range slices.Clone(d.files) { // a sync may remove other files from the list
@@ -104,5 +104,5 @@ func (op *operation) endAtPage() {
 // keyed returns a random stream for one decision. The stream depends only on the kind of decision,
 // the file and the current time. So it stays the same if other faults are added or removed.
 func (d *Disk) keyed(what string, id uint64) *sim.Rand {
-	return sim.NewRand(d.kernel.Seed(), what, sim.Mix(d.entity, uint64(d.kernel.Now()), id))
+	return sim.NewRand(d.scheduler.Seed(), what, sim.Mix(d.entity, uint64(d.scheduler.Now()), id))
 }

@@ -94,5 +94,5 @@ func (op *operation) recordEntry() {
 	if op.injected {
 		b |= traceFailed
 	}
-	op.disk.kernel.RecordSum(sim.KindDisk, op.disk.entity, b, failed, len(op.name)+len(op.to), sum)
+	op.disk.scheduler.RecordSum(sim.KindDisk, op.disk.entity, b, failed, len(op.name)+len(op.to), sum)
 }

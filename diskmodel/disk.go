@@ -9,10 +9,10 @@ import (
 
 // Disk is the disk of one machine. It outlives the processes that mount it.
 type Disk struct {
-	kernel *sim.Kernel
-	entity uint64
-	config Config
-	origin Origin // see SetOrigin
+	scheduler *sim.Scheduler
+	entity    uint64
+	config    Config
+	origin    Origin // see SetOrigin
 
 	fileSystem FileSystem
 	inDevice   bool    // some change may have change.inDevice
@@ -89,8 +89,8 @@ type Stats struct {
 
 // New returns an empty disk. The parameter `entity` identifies the disk in the trace, and
 // determines its random decisions together with the seed.
-func New(k *sim.Kernel, entity uint64, cfg Config) *Disk {
-	d := &Disk{kernel: k, entity: entity, config: cfg, latency: k.Rand("disk.latency", entity)}
+func New(k *sim.Scheduler, entity uint64, cfg Config) *Disk {
+	d := &Disk{scheduler: k, entity: entity, config: cfg, latency: k.Rand("disk.latency", entity)}
 	d.root = &node{dir: newDirectory()}
 	return d
 }

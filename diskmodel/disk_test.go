@@ -50,7 +50,7 @@ func TestLimits(t *testing.T) {
 	k := sim.New(1)
 	cfg := DefaultConfig()
 	cfg.MaxFileBytes, cfg.DirtyBytes = 10_000, 5_000
-	s := &story{TB: t, Kernel: k, Disk: New(k, 1, cfg)}
+	s := &story{TB: t, Scheduler: k, Disk: New(k, 1, cfg)}
 	s.boot()
 	f := s.open("a")
 	s.must(s.syncDir("."))

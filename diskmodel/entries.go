@@ -54,7 +54,7 @@ func (d *Disk) see(c entryChange) {
 		c.to.dir.dir.names = nil
 		c.node.renamed(join(c.to.dir, c.to.base))
 	}
-	c.madeAt, c.sequence = d.kernel.Now(), d.nextSequence()
+	c.madeAt, c.sequence = d.scheduler.Now(), d.nextSequence()
 	if c.from.set() {
 		c.from.dir.journaled = c.sequence
 		c.from.dir.dir.vacant++ // only now, because a rename adds the new name first

@@ -38,7 +38,7 @@ func (d *Disk) SetSyncErrors(failing bool) {
 func (d *Disk) PendingSyncFailures() int { return d.failSyncs }
 
 // Delays reports whether SetSlow delays an operation at this moment.
-func (d *Disk) Delays() bool { return d.kernel.Now() < d.slowedUntil }
+func (d *Disk) Delays() bool { return d.scheduler.Now() < d.slowedUntil }
 
 // SetSlow adds a duration to the latency of every operation that begins from now on. Zero ends the
 // fault.
@@ -59,7 +59,7 @@ func (d *Disk) Stall(until sim.Time) {
 
 // Unstall ends a stall at once.
 func (d *Disk) Unstall() {
-	now := d.kernel.Now()
+	now := d.scheduler.Now()
 	if d.stalledTo <= now {
 		return
 	}
@@ -102,7 +102,7 @@ func (d *Disk) LiftFaults() {
 // switchOff ends all faults except damage of files or names, and except a lost device. It reports
 // whether any fault was active.
 func (d *Disk) switchOff() bool {
-	on := d.faults != faults{} || len(d.orders) > 0 || d.stalledTo > d.kernel.Now() || d.bytesPerSecond > 0
+	on := d.faults != faults{} || len(d.orders) > 0 || d.stalledTo > d.scheduler.Now() || d.bytesPerSecond > 0
 	d.faults, d.orders = faults{}, nil
 	d.Unstall()
 	old := d.bytesPerSecond
@@ -114,7 +114,7 @@ func (d *Disk) switchOff() bool {
 // recordFault adds the beginning or the end of a fault to the trace. The comment above
 // traceKindShift explains the fields.
 func (d *Disk) recordFault(kind opKind, id, c uint64, n int) {
-	d.kernel.RecordSum(sim.KindDisk, d.entity, uint64(kind)<<traceKindShift|id, c, n, 0)
+	d.scheduler.RecordSum(sim.KindDisk, d.entity, uint64(kind)<<traceKindShift|id, c, n, 0)
 }
 
 func flag(on bool) uint64 {

@@ -88,7 +88,7 @@ func (i Inode) Store(p []byte, off int64, now time.Time) {
 	d.stamp = Stamp{Time: now}
 	op := operation{disk: d, node: n, p: p, off: off}
 	op.write(len(p))
-	d.kernel.Record(sim.KindDisk, d.entity, uint64(opWrite)<<traceKindShift|n.id, uint64(off), p)
+	d.scheduler.Record(sim.KindDisk, d.entity, uint64(opWrite)<<traceKindShift|n.id, uint64(off), p)
 }
 
 // Place makes a file and its missing parents durable at once, unless the name exists or a parent is a file. With

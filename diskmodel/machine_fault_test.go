@@ -197,8 +197,8 @@ func (m *machine) Throttle(t *rapid.T) {
 		r.write(value, n, off)
 		r.open.WriteAt(bytes.Repeat([]byte{value}, n), int64(off), m.expect)
 		m.disk.SetThrottle(rate)
-		m.disk.Stall(m.kernel.Now() + rate)
-		m.kernel.Run(m.kernel.Now() + int64(time.Millisecond))
+		m.disk.Stall(m.scheduler.Now() + rate)
+		m.scheduler.Run(m.scheduler.Now() + int64(time.Millisecond))
 	}
 	m.settle()
 }

@@ -16,13 +16,13 @@ import (
 // machine is the state machine of a rapid test. It applies the same operations to a disk and to a
 // simple reference model.
 type machine struct {
-	t      *rapid.T
-	kernel *sim.Kernel
-	disk   *Disk
-	mount  env.Disk
-	files  []*reference
-	unique int
-	errors uint64 // the value that Stats.Errors must have
+	t         *rapid.T
+	scheduler *sim.Scheduler
+	disk      *Disk
+	mount     env.Disk
+	files     []*reference
+	unique    int
+	errors    uint64 // the value that Stats.Errors must have
 }
 
 func (m *machine) remount() {
@@ -34,7 +34,7 @@ func (m *machine) remount() {
 
 // settle runs until all operations have ended.
 func (m *machine) settle() {
-	for m.kernel.Step() {
+	for m.scheduler.Step() {
 	}
 }
 
@@ -291,7 +291,7 @@ func (m *machine) PowerLoss(t *rapid.T) {
 		bytes  []byte
 	}
 	var promises []promise
-	where := m.kernel.Rand("promises", uint64(len(m.files)))
+	where := m.scheduler.Rand("promises", uint64(len(m.files)))
 	for _, r := range m.files {
 		for range 20 {
 			off, n := where.Pick(10000), where.Pick(3000)
@@ -371,7 +371,7 @@ func (m *machine) checkSurvivor(r *reference, name string, survived bool, mode L
 func TestDiskAgainstReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		k := sim.New(rapid.Uint64().Draw(t, "seed"))
-		m := &machine{t: t, kernel: k, disk: New(k, 1, DefaultConfig())}
+		m := &machine{t: t, scheduler: k, disk: New(k, 1, DefaultConfig())}
 		m.remount()
 		t.Repeat(map[string]func(*rapid.T){
 			"":           m.Check,

@@ -66,7 +66,7 @@ func (m *mount) RemoveSlowly(name string, done func(error)) {
 			done(err)
 			return
 		}
-		d.kernel.At(d.kernel.Now()+sim.Time(d.latency.Duration(0, d.config.SlowRemoval)), func() {
+		d.scheduler.At(d.scheduler.Now()+sim.Time(d.latency.Duration(0, d.config.SlowRemoval)), func() {
 			m.exec(func() {
 				if !m.dead {
 					done(nil)

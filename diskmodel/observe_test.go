@@ -129,7 +129,7 @@ func TestObserveLoss(t *testing.T) {
 		s.settle()
 		var madeAt [writes]int64
 		for i := range int64(writes) {
-			f.WriteAt(slices.Repeat([]byte{1}, each), i*each, func(error) { madeAt[i] = s.kernel.Now() })
+			f.WriteAt(slices.Repeat([]byte{1}, each), i*each, func(error) { madeAt[i] = s.scheduler.Now() })
 			s.settle()
 		}
 		want := slices.Repeat([]byte{1}, each*writes)

@@ -120,7 +120,7 @@ type operation struct {
 	doneNames func([]string, error)
 	doneInfos func([]Info, error)
 
-	expire func() // the method `expired`, which the kernel calls
+	expire func() // the method `expired`, which the scheduler calls
 	report func() // the method `reported`, which the process calls
 }
 
@@ -135,7 +135,7 @@ func (m *mount) operation(kind opKind, q *queue) *operation {
 		op.expire = op.expired
 		op.report = op.reported
 	}
-	op.process, op.queue, op.kind, op.requestedAt, op.stamp = m, q, kind, d.kernel.Now(), m.stamp
+	op.process, op.queue, op.kind, op.requestedAt, op.stamp = m, q, kind, d.scheduler.Now(), m.stamp
 	op.cover.end = forever
 	op.origin = d.origin
 	return op
@@ -153,7 +153,7 @@ func (op *operation) begin() {
 		return
 	}
 	d := op.disk
-	op.begunAt = d.kernel.Now()
+	op.begunAt = d.scheduler.Now()
 	slow := d.slow
 	op.grows = op.kind == opWrite && op.process.program && op.node != nil &&
 		(op.appends || op.off+int64(len(op.p)) > op.node.cache.size)
@@ -185,11 +185,11 @@ func (op *operation) begin() {
 	if op.cached {
 		latency = min(latency, cachedReadTime)
 	}
-	at := d.kernel.Now() + sim.Time(max(latency+slow, 0))
+	at := d.scheduler.Now() + sim.Time(max(latency+slow, 0))
 	if d.bytesPerSecond > 0 && op.node != nil {
 		at = d.transfer(op, bytes, at)
 	}
-	op.queue.timer = d.kernel.At(at, op.expire)
+	op.queue.timer = d.scheduler.At(at, op.expire)
 }
 
 // expired is called when the latency of the operation has passed. If a stall or a shortage delays
@@ -197,10 +197,10 @@ func (op *operation) begin() {
 // begins the next one in the queue.
 func (op *operation) expired() {
 	d := op.disk
-	if now := d.kernel.Now(); now < d.stalledTo {
+	if now := d.scheduler.Now(); now < d.stalledTo {
 		op.held = true
 		d.stats.Stalled++
-		op.queue.timer = d.kernel.At(d.stalledTo, op.expire)
+		op.queue.timer = d.scheduler.At(d.stalledTo, op.expire)
 		return
 	}
 	if op.waits() {
@@ -391,5 +391,5 @@ func (op *operation) record(p []byte) {
 	if op.injected {
 		b |= traceFailed
 	}
-	op.disk.kernel.Record(sim.KindDisk, op.disk.entity, b, uint64(op.off), p)
+	op.disk.scheduler.Record(sim.KindDisk, op.disk.entity, b, uint64(op.off), p)
 }

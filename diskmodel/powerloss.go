@@ -57,7 +57,7 @@ func (d *Disk) PowerLoss(mode LossMode) LossReport { return d.PowerLossOf(mode, 
 // PowerLossOf is like PowerLoss, but a chosen mode strikes only files whose path match accepts, unless match is nil.
 func (d *Disk) PowerLossOf(mode LossMode, match func(path string) bool) LossReport {
 	d.Crash()
-	d.kernel.Record(sim.KindDisk, d.entity, uint64(opPowerLoss)<<traceKindShift, uint64(mode), nil)
+	d.scheduler.Record(sim.KindDisk, d.entity, uint64(opPowerLoss)<<traceKindShift, uint64(mode), nil)
 	var report LossReport
 	strike := func(l loss) { l.strike(mode) }
 	switch {

@@ -56,7 +56,7 @@ func (d *Disk) HoldSyncs(until sim.Time) { d.syncsHeldTo = max(d.syncsHeldTo, un
 // holds reports whether the operation has to wait because of HoldSyncs. If so, it is asked for again later.
 func (m *mount) holds(op *operation) bool {
 	d := m.disk
-	if !op.aside || d.kernel.Now() >= d.syncsHeldTo {
+	if !op.aside || d.scheduler.Now() >= d.syncsHeldTo {
 		return false
 	}
 	var open env.File // the program may close and remove the file meanwhile
@@ -64,7 +64,7 @@ func (m *mount) holds(op *operation) bool {
 		op.node.handles++
 		open = &file{process: m, node: op.node}
 	}
-	d.kernel.At(d.syncsHeldTo, func() {
+	d.scheduler.At(d.syncsHeldTo, func() {
 		if m.ask(op); open != nil {
 			open.Close()
 		}

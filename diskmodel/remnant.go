@@ -73,10 +73,10 @@ func (d *Disk) Keeps(name string, n int64) bool {
 		!slices.ContainsFunc(d.entryChanges, func(c entryChange) bool { return c.from == at || c.to == at && !holds(c.node) })
 }
 
-// Fork returns a disk on another kernel that has the files and directories whose paths begin with the prefix, each with
+// Fork returns a disk on another scheduler that has the files and directories whose paths begin with the prefix, each with
 // its unsynced changes. The new disk has no process, no faults and no waiting operations. The prefix must have no slash,
 // and nothing may have been renamed or linked from or to a path without it.
-func (d *Disk) Fork(k *sim.Kernel, prefix string) *Disk {
+func (d *Disk) Fork(k *sim.Scheduler, prefix string) *Disk {
 	f := fork{Disk: New(k, d.entity, d.config), copies: map[*node]*node{}}
 	f.sequence = d.sequence
 	f.lastNode, f.copies[d.root] = d.lastNode, f.root

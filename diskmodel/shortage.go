@@ -96,7 +96,7 @@ func (op *operation) waits() bool {
 	}
 	if short == env.ShortOfMeans && !op.process.program {
 		d.stats.Waits++
-		op.queue.timer = d.kernel.After(shortagePause, op.expire)
+		op.queue.timer = d.scheduler.After(shortagePause, op.expire)
 		return true
 	}
 	d.stats.NoSpace++

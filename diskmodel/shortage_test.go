@@ -20,7 +20,7 @@ func TestShortages(t *testing.T) {
 	over := func(waiting, refused int) {
 		t.Helper()
 		for range 1000 { // waiting operations are retried for ever, so there is no last event
-			s.kernel.Step()
+			s.scheduler.Step()
 		}
 		if done != 0 || s.n != refused {
 			t.Errorf("%d operations did not wait; %d were refused, want %d", done, s.n, refused)

@@ -12,14 +12,14 @@ import (
 // test reads as sequential code.
 type story struct {
 	testing.TB
-	*sim.Kernel
+	*sim.Scheduler
 	*Disk
 	mount env.Disk
 }
 
 func newStory(t testing.TB, seed uint64) *story {
 	k := sim.New(seed)
-	s := &story{TB: t, Kernel: k, Disk: New(k, 1, DefaultConfig())}
+	s := &story{TB: t, Scheduler: k, Disk: New(k, 1, DefaultConfig())}
 	s.boot()
 	return s
 }

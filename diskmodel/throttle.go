@@ -28,7 +28,7 @@ func (d *Disk) transfer(op *operation, bytes int64, readyAt sim.Time) sim.Time {
 	if bytes == 0 {
 		return readyAt
 	}
-	d.transferredAt = max(d.transferredAt, d.kernel.Now()) + scale(bytes, 1e9, d.bytesPerSecond)
+	d.transferredAt = max(d.transferredAt, d.scheduler.Now()) + scale(bytes, 1e9, d.bytesPerSecond)
 	op.readyAt, op.transferredAt = readyAt, d.transferredAt
 	if d.transferredAt > readyAt {
 		d.stats.Throttled++
@@ -39,7 +39,7 @@ func (d *Disk) transfer(op *operation, bytes int64, readyAt sim.Time) sim.Time {
 // retime applies a new rate to the transfers that are already running. The parameter `old` is the
 // previous rate.
 func (d *Disk) retime(old int64) {
-	now := d.kernel.Now()
+	now := d.scheduler.Now()
 	under := d.underWay(func(op *operation) bool { return op.transferredAt > now })
 	slices.SortFunc(under, func(a, b *operation) int { return cmp.Compare(a.transferredAt, b.transferredAt) })
 	before := now
@@ -76,7 +76,7 @@ func (d *Disk) underWay(want func(op *operation) bool) []*operation {
 // endAt changes the time at which a running operation ends.
 func (op *operation) endAt(at sim.Time) {
 	op.queue.timer.Stop()
-	op.queue.timer = op.disk.kernel.At(at, op.expire)
+	op.queue.timer = op.disk.scheduler.At(at, op.expire)
 }
 
 // scale returns n*num/den, but at least 1 and at most 2^60, so that adding it to a time cannot

@@ -22,7 +22,7 @@ import (
 // random faults.
 type world struct {
 	t     testing.TB
-	k     *sim.Kernel
+	k     *sim.Scheduler
 	net   *netmodel.Net
 	nodes []*host
 	tune  func(*engine.Config)

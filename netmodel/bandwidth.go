@@ -39,7 +39,7 @@ func (l *link) enqueue(d *delivery) bool {
 		l.transmit()
 		return true
 	case d.lane < p.sending.lane:
-		p.interrupt(l.net.kernel.Now())
+		p.interrupt(l.net.scheduler.Now())
 		l.transmit()
 	}
 	l.net.stats.Queued++
@@ -87,9 +87,9 @@ func (l *link) transmit() {
 			d.begun = true
 			p.waiting[lane] -= int64(d.bytes)
 		}
-		now := l.net.kernel.Now()
+		now := l.net.scheduler.Now()
 		p.sending, p.rate, p.since = d, l.knobs.BytesPerSecond, now
-		p.timer = l.net.kernel.At(now+(d.left+p.rate-1)/p.rate, p.sent)
+		p.timer = l.net.scheduler.At(now+(d.left+p.rate-1)/p.rate, p.sent)
 		return
 	}
 }
@@ -125,7 +125,7 @@ func (l *link) retune() {
 	if p.sending == nil {
 		return
 	}
-	p.interrupt(l.net.kernel.Now())
+	p.interrupt(l.net.scheduler.Now())
 	if l.knobs.BytesPerSecond > 0 {
 		l.transmit()
 		return
@@ -145,7 +145,7 @@ func (l *link) discard(why Fate, fits func(*delivery) bool) {
 	if p.sending == nil {
 		return
 	}
-	p.interrupt(l.net.kernel.Now())
+	p.interrupt(l.net.scheduler.Now())
 	for lane := range p.lanes {
 		p.lanes[lane].filter(func(d *delivery) bool {
 			if !fits(d) {

@@ -7,12 +7,12 @@ import "github.com/lockstep-log/lockstep/sim"
 // the last of them ends. Clog does nothing if the time has already passed.
 func (n *Net) Clog(from, to Addr, until sim.Time) {
 	l := n.link(from, to)
-	if until <= n.kernel.Now() || l.clogged() && until <= l.clogEnd {
+	if until <= n.scheduler.Now() || l.clogged() && until <= l.clogEnd {
 		return
 	}
 	l.clogEnd = until
 	l.clog.Stop()
-	l.clog = n.kernel.At(until, l.release)
+	l.clog = n.scheduler.At(until, l.release)
 }
 
 // Unclog ends the effect of Clog early. The messages that were held back arrive as soon as the current
@@ -22,8 +22,8 @@ func (n *Net) Unclog(from, to Addr) { n.link(from, to).unclog() }
 func (l *link) unclog() {
 	if l.clogged() {
 		l.clog.Stop()
-		l.clogEnd = l.net.kernel.Now()
-		l.clog = l.net.kernel.At(l.clogEnd, l.release)
+		l.clogEnd = l.net.scheduler.Now()
+		l.clog = l.net.scheduler.At(l.clogEnd, l.release)
 	}
 }
 
@@ -33,7 +33,7 @@ func (l *link) clogged() bool { return l.clog.Pending() }
 func (l *link) hold(d *delivery) {
 	if d.lane != notices {
 		l.net.stats.Held++
-		d.record(Held, l.clogEnd-l.net.kernel.Now())
+		d.record(Held, l.clogEnd-l.net.scheduler.Now())
 	}
 	l.held.push(d)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/lockstep-log/lockstep/sim/eventloop"
 )
 
-// world is a network on a simulated kernel, for the conformance tests of env.Network.
+// world is a network on a simulated scheduler, for the conformance tests of env.Network.
 type world struct {
-	kernel *sim.Kernel
-	net    *netmodel.Net
+	scheduler *sim.Scheduler
+	net       *netmodel.Net
 }
 
 func newWorld(seed uint64, link netmodel.Link) *world {
@@ -26,7 +26,7 @@ func (w *world) Do(f func()) { f() }
 
 func (w *world) Until(cond func() bool) bool {
 	for !cond() {
-		if !w.kernel.Step() {
+		if !w.scheduler.Step() {
 			return false
 		}
 	}
@@ -39,7 +39,7 @@ func (w *world) Start(node env.NodeID) env.Network {
 
 func (w *world) Stop(node env.NodeID) { w.net.Close(node) }
 
-func (w *world) Clock() env.Clock { return eventloop.New(w.kernel) }
+func (w *world) Clock() env.Clock { return eventloop.New(w.scheduler) }
 
 func TestNetworkConforms(t *testing.T) {
 	envtest.Network(t, func(*testing.T) envtest.NetworkWorld {
@@ -58,5 +58,5 @@ func TestNetworkConformsDelayed(t *testing.T) {
 type late struct{ *world }
 
 func (w late) Start(node env.NodeID) env.Network {
-	return w.net.Attach(node, func(f func()) { w.kernel.After(time.Millisecond, f) })
+	return w.net.Attach(node, func(f func()) { w.scheduler.After(time.Millisecond, f) })
 }

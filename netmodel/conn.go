@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim"
 )
 
-// Conn is one end of a TCP connection. Its methods never wait. They must be called from events of the kernel, or
+// Conn is one end of a TCP connection. Its methods never wait. They must be called from events of the scheduler, or
 // while no event runs.
 type Conn struct {
 	net           *Net

@@ -33,7 +33,7 @@ func (c *Conn) ResetAt(position int64) {
 // ResetAfter is like ResetAt, but waits for a while after the data has arrived, so that the other end can read it.
 func (c *Conn) ResetAfter(position int64, delay time.Duration) {
 	c.block(position, func() {
-		c.net.kernel.After(delay, func() {
+		c.net.scheduler.After(delay, func() {
 			c.peer.fail(ErrReset)
 			c.fail(ErrReset)
 		})

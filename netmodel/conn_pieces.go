@@ -26,7 +26,7 @@ const (
 func (c *Conn) chances() (*Link, *sim.Rand) {
 	l := c.net.link(c.remote.Addr, c.local.Addr)
 	if l.pieces == nil {
-		l.pieces = c.net.kernel.Rand("net.pieces", sim.Mix(uint64(l.from), uint64(l.to)))
+		l.pieces = c.net.scheduler.Rand("net.pieces", sim.Mix(uint64(l.from), uint64(l.to)))
 	}
 	return l.knobs, l.pieces
 }
@@ -38,7 +38,7 @@ func (c *Conn) hand(bytes int) {
 		return
 	}
 	if link, draw := c.chances(); bytes > 0 && draw.PPM(link.JoinPPM) {
-		c.next = c.net.kernel.After(joinLeast<<draw.Below(joinSteps), c.handPiece)
+		c.next = c.net.scheduler.After(joinLeast<<draw.Below(joinSteps), c.handPiece)
 		return
 	}
 	c.handPiece()
@@ -60,7 +60,7 @@ func (c *Conn) handPiece() {
 func (c *Conn) planPiece() {
 	if c.withheld > 0 && c.withheld == len(c.in) && !c.next.Pending() {
 		_, draw := c.chances()
-		c.next = c.net.kernel.After(draw.Duration(time.Microsecond, splitGap), c.handPiece)
+		c.next = c.net.scheduler.After(draw.Duration(time.Microsecond, splitGap), c.handPiece)
 	}
 }
 

@@ -64,7 +64,7 @@ func (c *Conn) arrived(from int64, data []byte, last bool) {
 	default:
 		c.owed = true
 		if !c.answer.Pending() {
-			c.answer = c.net.kernel.After(ackAfter, func() {
+			c.answer = c.net.scheduler.After(ackAfter, func() {
 				if c.owed {
 					c.acknowledge(false)
 				}

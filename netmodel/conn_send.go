@@ -55,7 +55,7 @@ func (s *sending) canSend() bool {
 func (c *Conn) pushLater() {
 	if !c.pushing {
 		c.pushing = true
-		c.net.kernel.After(0, func() {
+		c.net.scheduler.After(0, func() {
 			c.pushing = false
 			c.push()
 		})
@@ -72,7 +72,7 @@ func (c *Conn) push() {
 		return
 	}
 	if c.sent == c.acked && c.tries == 0 {
-		c.since = c.net.kernel.Now()
+		c.since = c.net.scheduler.Now()
 	}
 	for c.canSend() {
 		from := c.sent
@@ -84,7 +84,7 @@ func (c *Conn) push() {
 		}
 	}
 	if c.timed == 0 && c.tries == 0 {
-		c.timed, c.timedAt = c.sent, c.net.kernel.Now()
+		c.timed, c.timedAt = c.sent, c.net.scheduler.Now()
 	}
 	c.await()
 }
@@ -113,7 +113,7 @@ func (c *Conn) acknowledged(upTo, limit int64, gap bool) {
 	if c.gone {
 		return
 	}
-	now := c.net.kernel.Now()
+	now := c.net.scheduler.Now()
 	c.limit = max(c.limit, limit)
 	progress := upTo > c.acked
 	if progress || c.sent == c.acked { // other packets do not mean that what was sent has arrived

@@ -43,7 +43,7 @@ func (c *Conn) beginWaiting() {
 	if !c.idle() {
 		return
 	}
-	c.waitsFrom = c.net.kernel.Now()
+	c.waitsFrom = c.net.scheduler.Now()
 	if c.dialled == nil && c.listener == nil {
 		c.tries = 0 // unanswered questions of keep-alive do not count against data
 	}
@@ -74,8 +74,8 @@ func (c *Conn) deadline() sim.Time {
 func (c *Conn) await() {
 	if at := c.deadline(); at != never && (!c.timer.Pending() || at < c.timerAt) {
 		c.timer.Stop()
-		at = max(at, c.net.kernel.Now())
-		c.timer, c.timerAt = c.net.kernel.At(at, c.late), at
+		at = max(at, c.net.scheduler.Now())
+		c.timer, c.timerAt = c.net.scheduler.At(at, c.late), at
 	}
 }
 
@@ -84,7 +84,7 @@ func (c *Conn) givesUp() bool {
 	switch p := &c.patience; {
 	case p.Timeout > 0:
 		asked := !c.idle() || c.tries > 0
-		return asked && c.net.kernel.Now() >= c.waitsFrom+sim.Time(p.Timeout)
+		return asked && c.net.scheduler.Now() >= c.waitsFrom+sim.Time(p.Timeout)
 	case c.idle():
 		return c.tries >= p.Probes
 	}
@@ -93,7 +93,7 @@ func (c *Conn) givesUp() bool {
 
 // late sends again what the other end has not answered.
 func (c *Conn) late() {
-	now := c.net.kernel.Now()
+	now := c.net.scheduler.Now()
 	if now < c.deadline() {
 		c.await()
 		return

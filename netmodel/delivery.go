@@ -31,7 +31,7 @@ type delivery struct {
 	// that is sent in one nanosecond is a whole number.
 	left int64
 
-	expire func() // the method d.arrived, which the kernel calls at the arrival time
+	expire func() // the method d.arrived, which the scheduler calls at the arrival time
 	report func() // the method d.reported, which the receiving process calls when its loop is free
 }
 
@@ -69,7 +69,7 @@ func (d *delivery) dispatch() bool {
 // delay of the original.
 func (d *delivery) carry() sim.Time {
 	n, l := d.net, d.link
-	now := n.kernel.Now()
+	now := n.scheduler.Now()
 	at := max(now, l.opens) + sim.Time(l.latency(d.bytes)) + l.congestion(now)
 	switch d.fate {
 	case Corrupted:
@@ -77,7 +77,7 @@ func (d *delivery) carry() sim.Time {
 	case Duplicated:
 		again := n.delivery(l, d.lane)
 		again.to, again.frame, again.bytes, again.sum, again.deliver = d.to, d.frame, d.bytes, d.sum, d.deliver
-		n.kernel.At(at+l.late(), again.expire)
+		n.scheduler.At(at+l.late(), again.expire)
 	case Reordered:
 		at += l.late()
 	default: // a frame with any other fate arrives unchanged
@@ -85,7 +85,7 @@ func (d *delivery) carry() sim.Time {
 	if d.fate != Reordered {
 		at = l.inOrder(d.lane, at)
 	}
-	n.kernel.At(at, d.expire)
+	n.scheduler.At(at, d.expire)
 	return at - now
 }
 
@@ -183,7 +183,7 @@ func (d *delivery) record(fate Fate, delay sim.Time) {
 
 func (l *link) record(lane env.Lane, fate Fate, delay sim.Time, bytes int, sum uint64) {
 	l.uses++
-	l.net.kernel.RecordSum(sim.KindMessage, uint64(l.from), uint64(l.to), traceWord(lane, fate, delay), bytes, sum)
+	l.net.scheduler.RecordSum(sim.KindMessage, uint64(l.from), uint64(l.to), traceWord(lane, fate, delay), bytes, sum)
 }
 
 // line is a queue of messages.

@@ -107,7 +107,7 @@ func (n *Net) link(from, to Addr) *link {
 	l := n.links[pair{from, to}]
 	if l == nil {
 		l = &link{net: n, from: from, to: to, knobs: &n.def}
-		l.rand = n.kernel.Rand("net.link", sim.Mix(uint64(from), uint64(to)))
+		l.rand = n.scheduler.Rand("net.link", sim.Mix(uint64(from), uint64(to)))
 		l.pipe.sent, l.release = l.transmitted, l.unheld
 		n.links[pair{from, to}] = l
 		n.made = append(n.made, l)

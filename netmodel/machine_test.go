@@ -72,7 +72,7 @@ var (
 // and to the reference model.
 type machine struct {
 	*rapid.T
-	*sim.Kernel
+	*sim.Scheduler
 	*Net
 	ports map[Addr]env.Network
 	links map[pair]*refLink
@@ -85,7 +85,7 @@ type machine struct {
 func newMachine(rt *rapid.T) *machine {
 	k := sim.New(rapid.Uint64().Draw(rt, "seed"))
 	m := &machine{
-		T: rt, Kernel: k, Net: New(k, Config{}), ports: map[Addr]env.Network{},
+		T: rt, Scheduler: k, Net: New(k, Config{}), ports: map[Addr]env.Network{},
 		links: map[pair]*refLink{}, heard: map[pair]*[env.Lanes][]string{}, up: map[pair]bool{},
 	}
 	for _, p := range machineWays {

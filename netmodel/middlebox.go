@@ -14,7 +14,7 @@ const longestKeepAlive = 5 * time.Minute
 // It spares those with a keep-alive of up to five minutes at either end. It returns the ends that have dialled, and the
 // earliest time at which a further connection can have been idle for that long.
 func (n *Net) ForgetIdle(from, to Addr, idle time.Duration) (forgotten []*Conn, next sim.Time) {
-	now := n.kernel.Now()
+	now := n.scheduler.Now()
 	next = now + sim.Time(idle)
 	for _, c := range n.stack(from).conns {
 		if !c.outgoing || c.remote.Addr != to || !c.forgettable() || !c.peer.forgettable() {

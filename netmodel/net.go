@@ -25,13 +25,13 @@ func DefaultConfig() Config { return Config{Default: DefaultLink()} }
 
 // Net is the network between all nodes and clients of one run.
 type Net struct {
-	kernel *sim.Kernel
-	def    Link
-	links  map[pair]*link
-	made   []*link // all links, in the order in which they were first used
-	ports  []*port // the ports of the running processes, ordered by address
-	idle   []*delivery
-	stats  Stats
+	scheduler *sim.Scheduler
+	def       Link
+	links     map[pair]*link
+	made      []*link // all links, in the order in which they were first used
+	ports     []*port // the ports of the running processes, ordered by address
+	idle      []*delivery
+	stats     Stats
 
 	stacks    map[Addr]*stack // those that have listened or dialled
 	connected func(*Conn) Tap // see SetTap; may be nil
@@ -55,8 +55,8 @@ type Stats struct {
 }
 
 // New returns a network that no node is attached to.
-func New(k *sim.Kernel, cfg Config) *Net {
-	return &Net{kernel: k, def: cfg.Default, links: map[pair]*link{}, stacks: map[Addr]*stack{}}
+func New(k *sim.Scheduler, cfg Config) *Net {
+	return &Net{scheduler: k, def: cfg.Default, links: map[pair]*link{}, stacks: map[Addr]*stack{}}
 }
 
 // Stats returns the counters of the run so far.
@@ -167,5 +167,5 @@ func (n *Net) notify(peer Addr, to *port, up bool) {
 	}
 	d := n.delivery(l, notices)
 	d.to, d.up = to, up
-	n.kernel.At(l.inOrder(notices, n.kernel.Now()+sim.Time(l.latency(0))), d.expire)
+	n.scheduler.At(l.inOrder(notices, n.scheduler.Now()+sim.Time(l.latency(0))), d.expire)
 }

@@ -85,7 +85,7 @@ func (l *link) fate(n *Net, bytes int) Fate {
 	case l.cuts > 0:
 		n.stats.Cut++
 		return CutOff
-	case n.kernel.Now() < l.opens:
+	case n.scheduler.Now() < l.opens:
 		n.stats.Reset++
 		return WasReset
 	case k.tooLarge(bytes), l.rand.PPM(k.LossPPM):

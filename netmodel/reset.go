@@ -16,7 +16,7 @@ import (
 // They get neither PeerDown nor PeerUp, and use the same connection again when the cut is healed.
 func (n *Net) Reset(a, b Addr) {
 	there, back := n.link(a, b), n.link(b, a)
-	opens := n.kernel.Now() + sim.Time(there.latency(0)+back.latency(0))
+	opens := n.scheduler.Now() + sim.Time(there.latency(0)+back.latency(0))
 	there.reset(max(opens, there.opens))
 	back.reset(max(opens, back.opens))
 	if from, to := n.port(a), n.port(b); from != nil && to != nil && from.knows(to) && !n.severed(a, b) {
@@ -28,7 +28,7 @@ func (n *Net) Reset(a, b Addr) {
 	if !n.severed(a, b) {
 		n.resetConns(a, b)
 	}
-	n.kernel.At(there.opens, func() { n.reconnect(a, b) })
+	n.scheduler.At(there.opens, func() { n.reconnect(a, b) })
 }
 
 // reset drops everything under way in one direction except notices, which report the state of
@@ -36,7 +36,7 @@ func (n *Net) Reset(a, b Addr) {
 func (l *link) reset(opens sim.Time) {
 	l.epoch++ // messages in flight belong to the old epoch, so they are dropped when they arrive
 	l.opens = opens
-	if slices.Max(l.latest[:notices]) > l.net.kernel.Now() {
+	if slices.Max(l.latest[:notices]) > l.net.scheduler.Now() {
 		l.uses++
 	}
 	// Messages on the new connection must not wait for late messages of the old one.
@@ -53,4 +53,4 @@ func (l *link) reset(opens sim.Time) {
 
 // opening reports whether the connection between two addresses is being established again after a
 // reset.
-func (n *Net) opening(a, b Addr) bool { return n.kernel.Now() < n.link(a, b).opens }
+func (n *Net) opening(a, b Addr) bool { return n.scheduler.Now() < n.link(a, b).opens }

@@ -37,14 +37,14 @@ func (h *host) take() []string {
 // story is a network of hosts for a test. With its methods, the test reads as sequential code.
 type story struct {
 	testing.TB
-	*sim.Kernel
+	*sim.Scheduler
 	*Net
 	hosts map[env.NodeID]*host
 }
 
 func newStory(t testing.TB, seed uint64, knobs Link, nodes ...env.NodeID) *story {
 	k := sim.New(seed)
-	s := &story{TB: t, Kernel: k, Net: New(k, Config{Default: knobs}), hosts: map[env.NodeID]*host{}}
+	s := &story{TB: t, Scheduler: k, Net: New(k, Config{Default: knobs}), hosts: map[env.NodeID]*host{}}
 	for _, id := range nodes {
 		s.boot(id)
 	}

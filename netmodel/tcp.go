@@ -245,7 +245,7 @@ func (c *Conn) syn() {
 		c.fail(ErrTimedOut)
 		return
 	}
-	c.timer = c.net.kernel.After(synTimeout<<c.tries, c.syn)
+	c.timer = c.net.scheduler.After(synTimeout<<c.tries, c.syn)
 	c.tries++
 	c.transmit(0, 0, func() { c.net.asked(c) })
 }
@@ -282,7 +282,7 @@ func (c *Conn) confirm() {
 		c.forget()
 		return
 	}
-	c.timer = c.net.kernel.After(synTimeout<<c.tries, c.confirm)
+	c.timer = c.net.scheduler.After(synTimeout<<c.tries, c.confirm)
 	c.tries++
 	c.transmit(0, 0, c.peer.established)
 }
@@ -326,7 +326,7 @@ func (c *Conn) accepted() {
 // open is called when the connection exists, from the view of this end.
 func (c *Conn) open() {
 	c.timer.Stop()
-	c.tries, c.since, c.waitsFrom = 0, c.net.kernel.Now(), c.net.kernel.Now()
+	c.tries, c.since, c.waitsFrom = 0, c.net.scheduler.Now(), c.net.scheduler.Now()
 	c.await()
 	c.push()
 }
@@ -339,7 +339,7 @@ func (n *Net) packet(from, to Addr, bytes int, sum uint64, arrived func()) {
 // transmit sends a packet of the connection.
 func (c *Conn) transmit(bytes int, sum uint64, arrived func()) {
 	if !c.silent {
-		c.lastSent = c.net.kernel.Now()
+		c.lastSent = c.net.scheduler.Now()
 		c.net.packet(c.local.Addr, c.remote.Addr, bytes, sum, arrived)
 	}
 }

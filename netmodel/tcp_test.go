@@ -13,7 +13,7 @@ import (
 )
 
 // pair dials a listener, and returns both ends.
-func connect(t *testing.T, k *sim.Kernel, n *Net, from, to Addr) (client, server *Conn) {
+func connect(t *testing.T, k *sim.Scheduler, n *Net, from, to Addr) (client, server *Conn) {
 	t.Helper()
 	l, err := n.Listen(Endpoint{to, 80}, func() {})
 	if err != nil {
@@ -85,7 +85,7 @@ type flow struct {
 	err       error
 }
 
-func (f *flow) run(k *sim.Kernel, draw *sim.Rand) {
+func (f *flow) run(k *sim.Scheduler, draw *sim.Rand) {
 	var write, read func()
 	write = func() {
 		if f.left == 0 {
@@ -183,9 +183,9 @@ func TestDialling(t *testing.T) {
 func TestALostPacketDelaysOnlyForAMoment(t *testing.T) {
 	tests := []struct {
 		name string
-		lose func(k *sim.Kernel, n *Net, client, server *Conn)
+		lose func(k *sim.Scheduler, n *Net, client, server *Conn)
 	}{
-		{"a request, while the server sends all the time", func(k *sim.Kernel, n *Net, c, s *Conn) {
+		{"a request, while the server sends all the time", func(k *sim.Scheduler, n *Net, c, s *Conn) {
 			var chatter func()
 			chatter = func() {
 				_, _ = s.Write([]byte("x"))
@@ -197,7 +197,7 @@ func TestALostPacketDelaysOnlyForAMoment(t *testing.T) {
 			k.Run(k.Now() + int64(time.Millisecond))
 			n.Heal(1, 2)
 		}},
-		{"the news that the server has room again", func(k *sim.Kernel, n *Net, c, s *Conn) {
+		{"the news that the server has room again", func(k *sim.Scheduler, n *Net, c, s *Conn) {
 			full := make([]byte, bufferBytes)
 			_, _ = c.Write(full)
 			k.Run(k.Now() + int64(time.Second))

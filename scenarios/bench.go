@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/quiet"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // References returns the reference workloads, whose cost is compared between versions of the

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // busyPartitions is the load for the oracle backpressure. Its producers offer 10,000 batches a second, and the journals

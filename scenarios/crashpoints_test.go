@@ -8,9 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/timeline"
 )
 
 // TestEachSeedIsACrashPoint checks that the seeds of a workload select every combination of a disk

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // A drill is a short scenario that keeps one part of the engine at its limit, and aims all faults at that part. In the

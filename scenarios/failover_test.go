@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/timeline"
 )
 
 // runSaved runs the schedule in a file with its scenario.

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // leasesUnderDrift lets clocks drift as far as leases allow, in the worst combination. The leader's

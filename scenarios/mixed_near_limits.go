@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // drawCounters lets half of the runs begin shortly before a counter wraps or ends, since no run lives long enough to

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // drawSizes changes a few sizes of a schedule in some seeds, to exercise code that the usual sizes

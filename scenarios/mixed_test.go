@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // TestRareLoadsAndFaultsOfMixed tests rare loads and rare faults of the scenario "mixed". For each of

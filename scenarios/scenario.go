@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // Scenario makes schedules that test a behaviour. It needs a Name and the function Schedule, which returns the schedule

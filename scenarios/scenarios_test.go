@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 var update = flag.Bool("update", false, "write the hashes to golden.txt")

@@ -3,9 +3,9 @@ package scenarios
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // allFull fills all disks at once while transactions are open and consumer groups read. In half of the runs,

@@ -3,8 +3,8 @@ package scenarios
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // divergentSnapshot cuts off a leader from the other nodes, but not from clients. The leader

@@ -3,8 +3,8 @@ package scenarios
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // filledDisk gives the nodes such small disks that their own logs fill them again and again. There

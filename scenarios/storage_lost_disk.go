@@ -3,8 +3,8 @@ package scenarios
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // lostDisk replaces a node's disk with an empty one. When all faults are healed at the end of the

@@ -3,8 +3,8 @@ package scenarios
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // rotInJournal damages a node's journal, which may destroy entries that the node has acknowledged.

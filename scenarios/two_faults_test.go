@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/timeline"
 )
 
 // TestTheExampleScheduleDoesWhatItSays runs the example of docs/reference/schedule.md, in which a leader is

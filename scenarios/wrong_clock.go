@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/timeline"
 )
 
 // wrongClock moves the wall clocks of a minority of the nodes forward or back by more than an hour,

@@ -1,17 +1,17 @@
-// Package sim is the kernel of the simulator: a queue of events in virtual time, keyed streams of
+// Package sim is the scheduler of the simulator: a queue of events in virtual time, keyed streams of
 // random numbers, and a trace whose hash shows whether two runs are equal. It does not depend on
 // the engine or on the models of network and disk.
 //
 // # Reading order
 //
-//	kernel.go        the clock and the loop
+//	scheduler.go        the clock and the loop
 //	queue.go         the order of events
 //	rand.go, mix.go  random numbers
 //	trace.go         the trace and its hash
 //	tracewriter.go   writes a trace to a file
 //	tracereader.go   reads it
 //
-// Package eventloop builds the event loop of a simulated process on the kernel.
+// Package eventloop builds the event loop of a simulated process on the scheduler.
 //
 // # Promises
 //
@@ -28,7 +28,7 @@
 //
 // # Limits
 //
-// A kernel must be used by one goroutine only. The hash is not cryptographic: it finds accidental
+// A scheduler must be used by one goroutine only. The hash is not cryptographic: it finds accidental
 // differences, not forged ones. At most 2^32 timers can be pending.
 //
 // # Known gaps

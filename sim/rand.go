@@ -16,11 +16,11 @@ type Rand struct {
 // Rand returns the random numbers of one entity, such as a node or a link, in one component. A
 // second call with the same arguments starts again with the same numbers, so callers must keep the
 // result.
-func (k *Kernel) Rand(component string, entity uint64) *Rand {
+func (k *Scheduler) Rand(component string, entity uint64) *Rand {
 	return NewRand(k.seed, component, entity)
 }
 
-// NewRand returns the same stream as Kernel.Rand. It needs no kernel, so that a
+// NewRand returns the same stream as Scheduler.Rand. It needs no scheduler, so that a
 // schedule can be drawn before the run begins.
 func NewRand(seed uint64, component string, entity uint64) *Rand {
 	return &Rand{key: Mix(seed, Sum([]byte(component)), entity)}

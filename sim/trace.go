@@ -45,12 +45,12 @@ const traceSalt = 0x7472616365 // "trace" in ASCII
 
 // Record adds an event to the trace: its kind, the current time, three numbers,
 // and the length and digest of p. It does not allocate and does not keep p.
-func (k *Kernel) Record(kind Kind, a, b, c uint64, p []byte) {
+func (k *Scheduler) Record(kind Kind, a, b, c uint64, p []byte) {
 	k.RecordSum(kind, a, b, c, len(p), Sum(p))
 }
 
 // RecordSum is like Record, for callers that already have the Sum of the bytes.
-func (k *Kernel) RecordSum(kind Kind, a, b, c uint64, bytes int, sum uint64) {
+func (k *Scheduler) RecordSum(kind Kind, a, b, c uint64, bytes int, sum uint64) {
 	t := &k.trace
 	t.recorded++
 	h := fold(t.hash^uint64(kind), mixB) + mixA
@@ -66,11 +66,11 @@ func (k *Kernel) RecordSum(kind Kind, a, b, c uint64, bytes int, sum uint64) {
 }
 
 // Hash returns the digest of all events recorded so far and their order.
-func (k *Kernel) Hash() uint64 { return finish(k.trace.hash) }
+func (k *Scheduler) Hash() uint64 { return finish(k.trace.hash) }
 
 // Recorded returns the number of recorded events.
-func (k *Kernel) Recorded() uint64 { return k.trace.recorded }
+func (k *Scheduler) Recorded() uint64 { return k.trace.recorded }
 
-// SetSink makes the kernel call f for every event that is recorded from now on. If f is nil, no
+// SetSink makes the scheduler call f for every event that is recorded from now on. If f is nil, no
 // function is called. f must not change the simulation.
-func (k *Kernel) SetSink(f func(Event)) { k.trace.sink = f }
+func (k *Scheduler) SetSink(f func(Event)) { k.trace.sink = f }

@@ -16,10 +16,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/replicated"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 // The names under which failures are reported.
@@ -106,7 +106,7 @@ func (l *load[S, C, R]) tick() {
 	if l.closing && len(l.programs) == 0 {
 		return
 	}
-	l.w.Kernel().After(tick, l.tick)
+	l.w.Scheduler().After(tick, l.tick)
 	living := l.programs[:0]
 	for _, p := range l.programs {
 		boot, paused := l.w.Boot(p.node)
@@ -137,7 +137,7 @@ func (l *load[S, C, R]) tick() {
 			continue
 		}
 		for _, f := range l.programsOf(node) {
-			p := &program{w: l.w, number: l.started, node: node, boot: boot, clock: l.w.Kernel().Now(), seen: l.w.Kernel().Now()}
+			p := &program{w: l.w, number: l.started, node: node, boot: boot, clock: l.w.Scheduler().Now(), seen: l.w.Scheduler().Now()}
 			p.turns = &l.turns
 			p.ran = func() { l.collect(func() string { return fmt.Sprint("a program on node ", node) }) }
 			l.started++
@@ -190,11 +190,11 @@ func (l *load[S, C, R]) readAtLast(node env.NodeID, g env.GroupID) {
 		case ok:
 			l.last--
 		default:
-			l.w.Kernel().After(50*time.Millisecond, func() { l.readAtLast(node, g) })
+			l.w.Scheduler().After(50*time.Millisecond, func() { l.readAtLast(node, g) })
 		}
 		ended = true
 	}
-	l.w.Kernel().After(2*time.Second, func() { end(false) })
+	l.w.Scheduler().After(2*time.Second, func() { end(false) })
 	if !l.w.Invoke(node, func(n *engine.Node) {
 		n.ReadIndex(g, time.Second, func(r engine.ProposeResponse) { end(r.Err == engine.None) })
 	}) {

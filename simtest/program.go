@@ -19,9 +19,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/internal/replicated"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
 )
 
 // program is one process of a user's program. Its goroutines are in a bubble of testing/synctest, whose clock
@@ -136,7 +136,7 @@ const usualTurn = time.Second
 // advance lets the program run up to the present time, and then takes its requests. On a paused machine it
 // only keeps the function do for later.
 func (p *program) advance(do func()) {
-	now := p.w.Kernel().Now()
+	now := p.w.Scheduler().Now()
 	boot, paused := p.w.Boot(p.node)
 	if paused || boot != p.boot {
 		if do != nil {
@@ -267,7 +267,7 @@ func (p *program) serve(r replicated.Request, text string, answers chan<- answer
 	attempt := p.w.Observe(p.number, p.node, text)
 	deliver := func(a answer) {
 		// The node is in the middle of a turn, and the program must not run within it.
-		p.w.Kernel().After(0, func() { p.advance(func() { answers <- a }) })
+		p.w.Scheduler().After(0, func() { p.advance(func() { answers <- a }) })
 	}
 	served := p.w.Invoke(p.node, func(n *engine.Node) {
 		r.Serve(n, func(a replicated.Answer) {

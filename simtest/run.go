@@ -13,10 +13,10 @@ import (
 
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/internal/replicated"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 // Run is one simulated run. The function that is passed to Replicated prepares it.
@@ -64,7 +64,7 @@ func (r *Run[S, C, R]) Finally(check func(state S) error) { r.finally = append(r
 // it after a suspension.
 func (r *Run[S, C, R]) Now() time.Time {
 	r.load.turns.Load() // see load.turns
-	return began.Add(time.Duration(r.load.w.Kernel().Now()))
+	return began.Add(time.Duration(r.load.w.Scheduler().Now()))
 }
 
 // began is the time at which the clock of each bubble of testing/synctest begins.
@@ -99,7 +99,7 @@ func Replicated[S lockstep.State[C, R], C, R any](t *testing.T, newState func() 
 	r := explore.Registry{Scenarios: replicatedScenarios(), Options: cluster.Options{
 		NewMachine: kind.NewMachine,
 		NewWorkload: func(w cluster.World) cluster.Workload {
-			run := &Run[S, C, R]{Rand: rand.New(&sharedSource{from: w.Kernel().Rand("simtest", 0)})}
+			run := &Run[S, C, R]{Rand: rand.New(&sharedSource{from: w.Scheduler().Rand("simtest", 0)})}
 			if !w.MachineClocks() {
 				warnOfOwnClocks()
 			}

@@ -107,7 +107,7 @@ func (l *load[S, C, R]) planReleases() {
 		return
 	}
 	l.releases = map[*cluster.Release]*release{}
-	draw, known := rand.New(l.w.Kernel().Rand("simtest upgrade", 0)), map[env.NodeID]*replicated.Schemas{}
+	draw, known := rand.New(l.w.Scheduler().Rand("simtest upgrade", 0)), map[env.NodeID]*replicated.Schemas{}
 	install := func(node env.NodeID, v version) {
 		r := v.install(known[node])
 		l.releases[&r.Release] = r
@@ -126,11 +126,11 @@ func (l *load[S, C, R]) planReleases() {
 	}
 	at, unsafe := beforeUpgrade, false
 	// If the versions are known to disagree, the upgrade would only add failures that follow from that.
-	l.w.Kernel().After(at-tick, func() { unsafe = l.compare == nil })
+	l.w.Scheduler().After(at-tick, func() { unsafe = l.compare == nil })
 	roll := func(nodes []env.NodeID, v version) {
 		draw.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 		for _, node := range nodes {
-			l.w.Kernel().After(at, func() {
+			l.w.Scheduler().After(at, func() {
 				if !unsafe {
 					install(node, v)
 				}
@@ -154,7 +154,7 @@ func (l *load[S, C, R]) upgradeRules() {
 	if l.closing {
 		return
 	}
-	l.w.Kernel().After(upgradeStep/2, l.upgradeRules)
+	l.w.Scheduler().After(upgradeStep/2, l.upgradeRules)
 	for _, node := range l.w.Nodes() {
 		if r := l.releases[l.w.Installed(node)]; r != nil {
 			l.w.Invoke(node, func(n *engine.Node) {

@@ -14,7 +14,7 @@ step_page() {
   command -v "${browsers[@]}" >/dev/null || install chromium
   command -v "${browsers[@]}" >/dev/null || { note "no browser is installed"; return "$skipped"; }
   mkdir -p "$out/page"
-  LOCKSTEP_BROWSER=1 go test -vet=off -count=1 -v -timeout 10m ./internal/sim/tools/page -screenshots "$PWD/$out/page"
+  LOCKSTEP_BROWSER=1 go test -vet=off -count=1 -v -timeout 10m ./sim/tools/page -screenshots "$PWD/$out/page"
   LOCKSTEP_BROWSER=1 go test -vet=off -count=1 -v -timeout 10m -run 'TestConsole$' ./adapter -screenshots "$PWD/$out/page"
   all_reached
 }

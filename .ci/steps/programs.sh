@@ -29,7 +29,7 @@ step_whole() {
 # Programs of other languages, from Debian's packages. Each example loses something in some seeds, as its README says.
 step_any-program() {
   command -v musl-gcc >/dev/null || install musl-tools
-  go_test -count=1 ./internal/sim/programs/whole -run 'InC.*/musl'
+  go_test -count=1 ./sim/programs/binaries -run 'InC.*/musl'
   install_databases
   build_sim
   finds examples/shop/cluster.yaml 'was charged' 1..20 1
@@ -80,7 +80,7 @@ step_suites() {
   command -v pytest-3 >/dev/null || { note "pytest is not installed"; return "$skipped"; }
   command -v npm >/dev/null && [ -x /usr/bin/node ] || install nodejs npm # simulated machines have only the usual PATH
   npm install --silent --prefix "$out/jest" jest@29.7.0
-  go_test -count=1 -v -run TestRealRunners ./internal/sim/programs/clusterfile -jest "$(realpath "$out/jest/node_modules")"
+  go_test -count=1 -v -run TestRealRunners ./sim/programs/clusterfile -jest "$(realpath "$out/jest/node_modules")"
   go_test -count=1 -v -run TestComposePage ./test/tutorial
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
     build_sim
@@ -188,5 +188,5 @@ step_newest-go() {
   command -v cc >/dev/null || install gcc libc6-dev
   command -v musl-gcc >/dev/null || install musl-tools
   SIM_SEEDS=1..20 GOTOOLCHAIN=go1.27.3 go_test -count=1 -run 'TestRegister$' ./examples/register
-  GOTOOLCHAIN=go1.27.3 go_test -count=1 ./internal/sim/programs/whole
+  GOTOOLCHAIN=go1.27.3 go_test -count=1 ./sim/programs/binaries
 }

@@ -88,10 +88,10 @@ step_promises() {
 # detector within live nodes, and within the simulator.
 step_race() {
   command -v cc >/dev/null || install gcc libc6-dev
-  local failed=0 short=(. ./input/waiting ./internal/{embedded,freeport,live,memory} ./test/lockstep)
+  local failed=0 short=(. ./internal/input/waiting ./internal/{embedded,freeport,live,memory} ./test/lockstep)
   if [ -n "${LOCKSTEP_LONG:-}" ]; then
-    short+=(./cmd/adapter ./internal/stable ./internal/sim/programs/{bubble,image} ./internal/sim/tools/explore)
-    short+=(./sim/explore ./simtest ./simtest/programs ./test/chaos)
+    short+=(./cmd/adapter ./internal/stable ./sim/programs/{bubble,image} ./sim/tools/sweep)
+    short+=(./sim/explore ./sim/mutants ./simtest ./simtest/programs ./test/chaos)
   fi
   # Under the detector, clusters need several times the processor time, so fewer of them run at once.
   go_test -race -parallel 3 ./engine/env ./engine/record ./sim ./checker ./adapter/... || failed=1

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/lockstep-log/lockstep/adapter/secure"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // This file decides whether the sender of a request is a node of the cluster, which may do everything.

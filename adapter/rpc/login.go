@@ -17,7 +17,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/login"
 	"github.com/lockstep-log/lockstep/adapter/secure"
 	"github.com/lockstep-log/lockstep/engine/access"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // Login has the name and the password of a user.

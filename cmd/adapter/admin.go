@@ -15,7 +15,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/input/flags"
+	"github.com/lockstep-log/lockstep/internal/input/flags"
 )
 
 // administration holds the flags, the connection and the outputs of a command that changes a

@@ -9,7 +9,7 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // configLookEvery is the time between two looks at a configuration file that is not there yet.

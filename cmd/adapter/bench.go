@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/adapter/bench"
-	"github.com/lockstep-log/lockstep/input/flags"
+	"github.com/lockstep-log/lockstep/internal/input/flags"
 )
 
 func benchCommand() *cobra.Command {

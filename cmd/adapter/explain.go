@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
-	"github.com/lockstep-log/lockstep/input/flags"
+	"github.com/lockstep-log/lockstep/internal/input/flags"
 )
 
 // explainCode explains an error code to a user: what happened and what to do.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 const oneMachine = "cluster: 1\nnode: 1\ndata: node\nnodes: [{id: 1, address: '127.0.0.1:9101'}]\nfirstNodes: [1]\n"

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/adapter"
-	"github.com/lockstep-log/lockstep/buildinfo"
-	"github.com/lockstep-log/lockstep/input/flags"
-	"github.com/lockstep-log/lockstep/input/waiting"
+	"github.com/lockstep-log/lockstep/internal/buildinfo"
+	"github.com/lockstep-log/lockstep/internal/input/flags"
+	"github.com/lockstep-log/lockstep/internal/input/waiting"
 )
 
 func main() {

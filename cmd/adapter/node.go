@@ -15,7 +15,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 	"github.com/lockstep-log/lockstep/internal/shell"
 )
 

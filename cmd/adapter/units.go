@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 // This file converts amounts as people write them: 64MiB, 7d, forever.

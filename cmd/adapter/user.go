@@ -12,7 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter"
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/input"
+	"github.com/lockstep-log/lockstep/internal/input"
 )
 
 func userCommand() *cobra.Command {

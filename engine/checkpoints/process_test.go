@@ -61,16 +61,16 @@ var format = checkpoints.Format[*number]{
 // package comment.
 type process struct {
 	*eventloop.Loop
-	t      *testing.T
-	kernel *sim.Kernel
-	disk   *diskmodel.Disk
-	tasks  *env.Tasks
-	store  checkpoints.Store[*number]
-	newest *number
+	t         *testing.T
+	scheduler *sim.Scheduler
+	disk      *diskmodel.Disk
+	tasks     *env.Tasks
+	store     checkpoints.Store[*number]
+	newest    *number
 }
 
-func start(t *testing.T, k *sim.Kernel, d *diskmodel.Disk) *process {
-	p := &process{Loop: eventloop.New(k), t: t, kernel: k, disk: d, tasks: &env.Tasks{}}
+func start(t *testing.T, k *sim.Scheduler, d *diskmodel.Disk) *process {
+	p := &process{Loop: eventloop.New(k), t: t, scheduler: k, disk: d, tasks: &env.Tasks{}}
 	p.store = checkpoints.Store[*number]{
 		Dir:    checkpoints.Dir{Disk: d.Mount(p.Do), Name: "groups/7", Stopped: func() error { return nil }},
 		Format: &format, Clock: p, Tasks: p.tasks, Failed: func(err error) { t.Error(err) },
@@ -153,7 +153,7 @@ func (p *process) run(body func(t *env.Task) error) (err error) {
 		ended = true
 	})
 	for !ended && p.Alive() {
-		if !p.kernel.Step() {
+		if !p.scheduler.Step() {
 			p.t.Fatal("nothing is left to happen")
 		}
 	}
@@ -203,7 +203,7 @@ func (p *process) end(loss int) {
 // next ends the process and starts another one on the same disk.
 func (p *process) next(loss int) *process {
 	p.end(loss)
-	return start(p.t, p.kernel, p.disk)
+	return start(p.t, p.scheduler, p.disk)
 }
 
 func (p *process) rot(name string) {

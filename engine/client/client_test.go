@@ -17,7 +17,7 @@ import (
 // clock is an event loop on virtual time.
 type clock struct {
 	*eventloop.Loop
-	kernel *sim.Kernel
+	scheduler *sim.Scheduler
 }
 
 func newClock() *clock {
@@ -26,7 +26,7 @@ func newClock() *clock {
 }
 
 // run runs everything that is due until the given virtual time.
-func (c *clock) run(until time.Duration) { c.kernel.Run(int64(until)) }
+func (c *clock) run(until time.Duration) { c.scheduler.Run(int64(until)) }
 
 // conn gives the answers in the list `steps`, one for each attempt. After the end of the list, it
 // repeats the last answer. conn records which nodes were asked, and when.

@@ -180,7 +180,7 @@ func crashAt(t *testing.T, mode, k, j int) (ended bool) {
 	l.disk.Observe(nil)
 	l.end(mode)
 	if j > 0 {
-		l = boot(t, l.kernel, l.disk, tune)
+		l = boot(t, l.scheduler, l.disk, tune)
 		l.interrupt(mode, j)
 		if err := l.in(l.log.Open); err != nil {
 			t.Fatalf("mode %d, operation %d, %d: %v", mode, k, j, err)
@@ -192,7 +192,7 @@ func crashAt(t *testing.T, mode, k, j int) (ended bool) {
 	// Each pass opens the log and checks it. Pass 0 ends with a power loss while the log is idle.
 	// Pass 1 runs another load, which a further crash may interrupt. Pass 2 checks the log after that.
 	for pass := range 3 {
-		l = boot(t, l.kernel, l.disk, tune)
+		l = boot(t, l.scheduler, l.disk, tune)
 		if err := l.in(l.log.Open); err != nil {
 			t.Fatalf("mode %d, operation %d, %d, pass %d: %v", mode, k, j, pass, err)
 		}

@@ -40,7 +40,7 @@ func TestRotBelowTheDurableEndIsDamage(t *testing.T) {
 	l.end(int(diskmodel.LoseAll))
 	l.disk.Rot(first.Name, 100, 3)
 	for range 2 { // a failed Open changes nothing, so the second Open must fail in the same way
-		l = boot(t, l.kernel, l.disk, nil)
+		l = boot(t, l.scheduler, l.disk, nil)
 		err := l.in(l.log.Open)
 		lost, ok := errors.AsType[*wal.LostError](err)
 		if !ok || !errors.Is(err, wal.ErrDamaged) || lost.From != first.Base || lost.End != 20 || lost.File != first.Name {
@@ -66,7 +66,7 @@ func TestALostSegmentIsDamage(t *testing.T) {
 	last := l.last()
 	l.end(int(diskmodel.LoseAll))
 	l.disk.LoseEntry(last.Name)
-	l = boot(t, l.kernel, l.disk, nil)
+	l = boot(t, l.scheduler, l.disk, nil)
 	lost, ok := errors.AsType[*wal.LostError](l.in(l.log.Open))
 	if !ok || lost.From != last.Base || lost.End != 20 {
 		t.Fatalf("got %v", lost)
@@ -80,7 +80,7 @@ func TestOneSlotOfTheNoteMayRot(t *testing.T) {
 		for _, at := range bad {
 			l.disk.Rot(dir+"/durable", at+9, 1)
 		}
-		l = boot(t, l.kernel, l.disk, nil)
+		l = boot(t, l.scheduler, l.disk, nil)
 		err := l.in(l.log.Open)
 		if both := len(bad) == 2; both != errors.Is(err, wal.ErrDamaged) || !both && err != nil {
 			t.Errorf("slots %v: %v", bad, err)
@@ -93,7 +93,7 @@ func TestWhatCannotBeReadIsNotCut(t *testing.T) {
 	last := l.last()
 	l.end(int(diskmodel.LoseAll))
 	l.disk.FailReads(last.Name, 0, last.Bytes)
-	l = boot(t, l.kernel, l.disk, nil)
+	l = boot(t, l.scheduler, l.disk, nil)
 	if err := l.in(l.log.Open); !errors.Is(err, wal.ErrUnread) || !direct.Own(err) {
 		t.Fatalf("got %v", err)
 	}
@@ -200,7 +200,7 @@ func TestStaleBatchesBehindTheEnd(t *testing.T) {
 	l.end(int(diskmodel.LoseAll))
 	stale := record.AppendStamped(nil, batch(77, 2, true), 22, 0)
 	later := fmt.Sprintf("%s/%020d.log", dir, 22)
-	l = boot(t, l.kernel, l.disk, func(c *direct.Config) { c.Log.ZeroBytes = 0 })
+	l = boot(t, l.scheduler, l.disk, func(c *direct.Config) { c.Log.ZeroBytes = 0 })
 	l.must(l.in(func(t *env.Task) error {
 		for name, at := range map[string]int64{last.Name: last.Bytes + 200, later: 0} {
 			f, err := t.Open(l.mount, name, env.OpenCreate)
@@ -219,7 +219,7 @@ func TestStaleBatchesBehindTheEnd(t *testing.T) {
 		t.Errorf("cut at %+v, want %s at %d", s, last.Name, last.Bytes)
 	}
 	l.end(int(diskmodel.LoseAll))
-	l = boot(t, l.kernel, l.disk, nil)
+	l = boot(t, l.scheduler, l.disk, nil)
 	l.must(l.in(func(t *env.Task) error {
 		switch _, err := t.Open(l.mount, later, env.OpenExisting); {
 		case err == nil:

@@ -141,7 +141,7 @@ func TestAppendsDuringATrimOfAllRecords(t *testing.T) {
 		l.log.Trim(end, func(_ int64, err error) { trimmed = err == nil })
 		l.log.Produce(batch(99, 2, false), l.Monotonic()+far, func(_ int64, _ bool, err error) { acked = err == nil })
 		for range steps {
-			l.kernel.Step()
+			l.scheduler.Step()
 		}
 		l.end(int(diskmodel.LoseAll))
 		l = l.again()

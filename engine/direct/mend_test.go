@@ -63,7 +63,7 @@ func (m mishap) befall(t *testing.T, seed int) *life {
 	for tag := range 12 {
 		if tag == 5 {
 			l.must(l.in(l.log.Close))
-			l = boot(t, l.kernel, l.disk, tune)
+			l = boot(t, l.scheduler, l.disk, tune)
 			l.must(l.in(l.log.Open))
 		}
 		l.produceUniform(tag)
@@ -77,7 +77,7 @@ func (m mishap) befall(t *testing.T, seed int) *life {
 
 // mend returns a new process that has recovered the log, unless it has ended at the k-th disk operation of Mend.
 func (l *life) mend(lost []int, mode, k int) *life {
-	l = boot(l.t, l.kernel, l.disk, nil)
+	l = boot(l.t, l.scheduler, l.disk, nil)
 	var r *wal.Remains
 	l.must(l.in(func(t *env.Task) (err error) {
 		r, err = l.log.Survey(t)
@@ -89,7 +89,7 @@ func (l *life) mend(lost []int, mode, k int) *life {
 			l.t.Fatalf("the loss of batch %d is not announced: %v", tag, r.Damaged)
 		}
 	}
-	l = boot(l.t, l.kernel, l.disk, nil)
+	l = boot(l.t, l.scheduler, l.disk, nil)
 	l.interrupt(mode, k)
 	defer l.disk.Observe(nil)
 	l.must(l.in(func(t *env.Task) error { return l.log.Mend(t, r) }))
@@ -136,7 +136,7 @@ func (m mishap) mendedAt(t *testing.T, mode, k int) (ended bool) {
 	l := m.befall(t, k).mend(m.lost, mode, k)
 	ended = l.Alive()
 	l.end(mode)
-	l = boot(t, l.kernel, l.disk, nil)
+	l = boot(t, l.scheduler, l.disk, nil)
 	if err := l.in(l.log.Open); err != nil {
 		if ended || !direct.Own(err) {
 			t.Fatalf("mode %d, operation %d: %v", mode, k, err)

@@ -18,7 +18,7 @@ import (
 func TestARepeatedBatchIsInTheLogOnce(t *testing.T) {
 	for seed := range uint64(60) {
 		l := fresh(t, seed, nil)
-		r := l.kernel.Rand("test", 1)
+		r := l.scheduler.Rand("test", 1)
 		bases := []int64{}
 		send := func(i int) (base int64, acked bool) {
 			b := batch(i, 2, false)
@@ -29,7 +29,7 @@ func TestARepeatedBatchIsInTheLogOnce(t *testing.T) {
 				}
 				base, acked = at, true
 			})
-			for n := r.Between(0, 60); n > 0 && !acked && l.kernel.Step(); n-- {
+			for n := r.Between(0, 60); n > 0 && !acked && l.scheduler.Step(); n-- {
 			}
 			return base, acked
 		}

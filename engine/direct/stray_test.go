@@ -38,7 +38,7 @@ func TestOlderSegmentsStayUntilTheCheckpointIsDurable(t *testing.T) {
 		l.disk.Observe(func(diskmodel.Step) {})
 		l.end(-1)
 
-		n := boot(t, l.kernel, l.disk, nil)
+		n := boot(t, l.scheduler, l.disk, nil)
 		n.disk.Observe(func(s diskmodel.Step) {
 			if s.Kind == diskmodel.StepRemove && strings.HasSuffix(s.Name, ".log") && n.Alive() {
 				removed++
@@ -48,7 +48,7 @@ func TestOlderSegmentsStayUntilTheCheckpointIsDurable(t *testing.T) {
 		})
 		_ = n.in(n.log.Open)
 		n.end(int(diskmodel.LoseAll))
-		n = boot(t, l.kernel, l.disk, nil)
+		n = boot(t, l.scheduler, l.disk, nil)
 		if err := n.in(n.log.Open); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
@@ -76,7 +76,7 @@ func TestSegmentBytesThatACrashUndoes(t *testing.T) {
 		}
 		want := len(l.log.Segments())
 		l.end(-1)
-		n := boot(t, l.kernel, l.disk, nil)
+		n := boot(t, l.scheduler, l.disk, nil)
 		if err := n.in(n.log.Open); err != nil {
 			t.Fatalf("segments of %d bytes: %v", bytes, err)
 		}
@@ -129,7 +129,7 @@ func takenBack(t *testing.T, records int) {
 	}
 	before := renames
 	l.end(-1)
-	n := boot(t, l.kernel, l.disk, nil)
+	n := boot(t, l.scheduler, l.disk, nil)
 	if err := n.in(n.log.Open); err != nil || before > 0 {
 		t.Fatalf("after %d checkpoints: %v", before, err)
 	}

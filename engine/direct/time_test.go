@@ -47,7 +47,7 @@ func TestNoRecoveryGoesBackToTimestamps(t *testing.T) {
 				l.log.Produce(b, l.Monotonic()+far, func(int64, bool, error) { answers++ })
 			}
 			for range steps {
-				l.kernel.Step()
+				l.scheduler.Step()
 			}
 			l.end(mode)
 			l = l.again()

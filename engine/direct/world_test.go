@@ -23,17 +23,17 @@ const dir = "groups/7"
 // next process uses it.
 type life struct {
 	*eventloop.Loop
-	t      testing.TB
-	kernel *sim.Kernel
-	disk   *diskmodel.Disk
-	tasks  env.Tasks
-	mount  env.Disk
-	log    *direct.Log
-	failed error
+	t         testing.TB
+	scheduler *sim.Scheduler
+	disk      *diskmodel.Disk
+	tasks     env.Tasks
+	mount     env.Disk
+	log       *direct.Log
+	failed    error
 }
 
-func boot(t testing.TB, kernel *sim.Kernel, disk *diskmodel.Disk, tune func(*direct.Config)) *life {
-	l := &life{Loop: eventloop.New(kernel), t: t, kernel: kernel, disk: disk}
+func boot(t testing.TB, scheduler *sim.Scheduler, disk *diskmodel.Disk, tune func(*direct.Config)) *life {
+	l := &life{Loop: eventloop.New(scheduler), t: t, scheduler: scheduler, disk: disk}
 	l.mount = disk.Mount(l.Do)
 	cfg := direct.Config{
 		Log:             wal.Config{Dir: dir, Genesis: small, TailBytes: 2000, Pool: wal.NewPool(3, time.Second), ZeroBytes: 8 << 10},
@@ -92,11 +92,11 @@ func (l *life) must(err error) {
 
 // fresh formats a new disk and opens a log on it.
 func fresh(t testing.TB, seed uint64, tune func(*direct.Config)) *life {
-	kernel := sim.New(seed)
-	disk := diskmodel.New(kernel, 1, diskmodel.DefaultConfig())
-	l := boot(t, kernel, disk, tune)
+	scheduler := sim.New(seed)
+	disk := diskmodel.New(scheduler, 1, diskmodel.DefaultConfig())
+	l := boot(t, scheduler, disk, tune)
 	l.must(l.in(l.log.Format))
-	l = boot(t, kernel, disk, tune)
+	l = boot(t, scheduler, disk, tune)
 	l.must(l.in(l.log.Open))
 	return l
 }
@@ -105,7 +105,7 @@ func fresh(t testing.TB, seed uint64, tune func(*direct.Config)) *life {
 // ended.
 func (l *life) again() *life {
 	l.t.Helper()
-	n := boot(l.t, l.kernel, l.disk, nil)
+	n := boot(l.t, l.scheduler, l.disk, nil)
 	n.must(n.in(n.log.Open))
 	return n
 }

@@ -18,7 +18,7 @@ import (
 // world has a coordinator whose node replicates its entries at once, or not at all.
 type world struct {
 	t      *testing.T
-	k      *sim.Kernel
+	k      *sim.Scheduler
 	loop   *eventloop.Loop
 	state  *groups.State
 	c      *groups.Coordinator

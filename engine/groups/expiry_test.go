@@ -14,7 +14,7 @@ import (
 // resting is a coordinator of many groups without members. Group i has committed an offset of topic 1 + i%2, i ms
 // after the first one. Offsets stay for an hour.
 type resting struct {
-	k       *sim.Kernel
+	k       *sim.Scheduler
 	state   *groups.State
 	c       *groups.Coordinator
 	nowMs   int64

@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quota"
 	"github.com/lockstep-log/lockstep/engine/varints"
-	"github.com/lockstep-log/lockstep/input/decimal"
+	"github.com/lockstep-log/lockstep/internal/input/decimal"
 )
 
 // Quotas can be set for entities of these types.

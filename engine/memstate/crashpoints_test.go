@@ -57,8 +57,8 @@ func TestCrashAtEveryOperation(t *testing.T) {
 // the procedure or the recovery ended before it could be interrupted.
 func live(t *testing.T, p *procedure, h []machine.Entry, mode, k, j int) (ended bool) {
 	t.Helper()
-	kernel, disk := newDisk(uint64(1000*k + j))
-	l := p.prepare(boot(t, kernel, disk))
+	scheduler, disk := newDisk(uint64(1000*k + j))
+	l := p.prepare(boot(t, scheduler, disk))
 	ended = !l.interrupt(mode, k, func(done func()) { p.run(l, done) })
 	if ended && j > 0 {
 		return true

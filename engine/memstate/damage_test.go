@@ -85,7 +85,7 @@ func TestNoOlderCheckpointInstead(t *testing.T) {
 	l.m.Checkpoint([]byte("newer"), func(machine.Checkpoint, error) { t.Error("it was reported") })
 	l.until(func() bool { return dead })
 	l.disk.Observe(nil)
-	l = boot(t, l.kernel, l.disk)
+	l = boot(t, l.scheduler, l.disk)
 	names := l.records()
 	if len(names) != 4 {
 		t.Fatal(names)
@@ -252,7 +252,7 @@ func TestScrubBesideACheckpoint(t *testing.T) {
 			}
 			scrubbed = true
 		})
-		l.kernel.After(time.Duration(try%37)*20*time.Microsecond, func() {
+		l.scheduler.After(time.Duration(try%37)*20*time.Microsecond, func() {
 			l.apply(h, 60)
 			l.m.Checkpoint(nil, func(machine.Checkpoint, error) { done = true })
 		})
@@ -287,7 +287,7 @@ func TestAFailedSyncStopsTheMachine(t *testing.T) {
 			}
 		})
 		l.m.Checkpoint(nil, func(c machine.Checkpoint, err error) { t.Errorf("sync %d: reported %+v, %v", skip, c, err) })
-		for l.kernel.Step() {
+		for l.scheduler.Step() {
 		}
 		l.disk.Observe(nil)
 		if !errors.Is(l.failed, env.ErrIO) {
@@ -376,12 +376,12 @@ func TestAClosedMachineChangesNoFile(t *testing.T) {
 		l.apply(h, 60)
 		l.m.Checkpoint(nil, func(machine.Checkpoint, error) {})
 		for range pause {
-			l.kernel.Step()
+			l.scheduler.Step()
 		}
 		l.m.Close()
 		steps := 0
 		l.disk.Observe(func(diskmodel.Step) { steps++ })
-		for l.kernel.Step() {
+		for l.scheduler.Step() {
 		}
 		l.disk.Observe(nil)
 		underWay := 1
@@ -391,7 +391,7 @@ func TestAClosedMachineChangesNoFile(t *testing.T) {
 		if steps > underWay || l.failed != nil {
 			t.Fatalf("%d steps after %d, failed: %v", steps, pause, l.failed)
 		}
-		next := boot(t, l.kernel, l.disk)
+		next := boot(t, l.scheduler, l.disk)
 		if c := next.open(); c.Index != 30 && c.Index != 60 {
 			t.Fatalf("after %d steps: %+v", pause, c)
 		}

@@ -56,7 +56,7 @@ func TestFaultsInRandomOrder(t *testing.T) {
 			},
 			"steps": func(rt *rapid.T) {
 				for range rapid.IntRange(1, 20).Draw(rt, "n") {
-					l.kernel.Step()
+					l.scheduler.Step()
 				}
 			},
 			"full": func(rt *rapid.T) {

@@ -53,10 +53,10 @@ func newCounter(s engine.MachineSpec) *memstate.Machine[*counter] {
 // The example counts to 42, loses power, and opens the same state again. Normally a node makes
 // these calls. The example makes them itself, with a simulated disk.
 func Example() {
-	kernel := sim.New(1)
-	disk := diskmodel.New(kernel, 1, diskmodel.DefaultConfig())
+	scheduler := sim.New(1)
+	disk := diskmodel.New(scheduler, 1, diskmodel.DefaultConfig())
 	start := func() *memstate.Machine[*counter] {
-		loop := eventloop.New(kernel)
+		loop := eventloop.New(scheduler)
 		return newCounter(engine.MachineSpec{
 			Env: env.Env{Disk: disk.Mount(loop.Do), Clock: loop}, Tasks: &env.Tasks{}, Dir: "groups/1",
 			Fail: func(err error) { fmt.Println("the node stops:", err) },
@@ -65,7 +65,7 @@ func Example() {
 	wait := func(begin func(done func(error))) {
 		ended := false
 		begin(func(err error) { ended = err == nil })
-		for !ended && kernel.Step() {
+		for !ended && scheduler.Step() {
 		}
 	}
 	opened := func(done func(error)) func(machine.Checkpoint, error) {

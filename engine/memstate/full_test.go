@@ -73,14 +73,14 @@ func TestSpaceIsFoundWithoutACheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 1000 {
-		l.kernel.Step()
+		l.scheduler.Step()
 	}
 	if !l.m.NoSpace() {
 		t.Fatal("it found room on a full disk")
 	}
 	l.disk.SetFull(false)
 	l.until(func() bool { return !l.m.NoSpace() })
-	for l.kernel.Step() {
+	for l.scheduler.Step() {
 	}
 	l.tidy()
 	if l.failed != nil {
@@ -166,7 +166,7 @@ func TestACheckpointDuringTheLookForSpace(t *testing.T) {
 		l.disk.SetFull(false)
 		l.pass(499*time.Millisecond + time.Duration(try)*20*time.Microsecond)
 		l.checkpoint("")
-		for l.kernel.Step() {
+		for l.scheduler.Step() {
 		}
 		if l.failed != nil || l.m.NoSpace() {
 			t.Fatalf("try %d: failed %v, NoSpace %v", try, l.failed, l.m.NoSpace())

@@ -122,10 +122,10 @@ func (l *life) tryRead(file string, off int64, n int) (p []byte, err error) {
 	return p, err
 }
 
-// pass runs the kernel until the duration d has passed.
+// pass runs the scheduler until the duration d has passed.
 func (l *life) pass(d time.Duration) {
 	l.t.Helper()
-	l.await(func(done func()) { l.kernel.After(d, done) })
+	l.await(func(done func()) { l.scheduler.After(d, done) })
 }
 
 // TestATransferOutlivesCheckpoints checks that a state stays in memory while another replica reads

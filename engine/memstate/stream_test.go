@@ -56,7 +56,7 @@ func TestAStreamedCheckpointIsLikeAnyOther(t *testing.T) {
 		streamed(t)
 		l := checkpointed(t, h, n)
 		streamTally = nil
-		l = boot(t, l.kernel, l.disk)
+		l = boot(t, l.scheduler, l.disk)
 		l.open()
 		l.equals(h[:n])
 	}

@@ -124,25 +124,25 @@ const dir = "groups/7"
 // process gets the same one.
 type life struct {
 	*eventloop.Loop
-	t        tb
-	kernel   *sim.Kernel
-	disk     *diskmodel.Disk
-	tasks    *env.Tasks
-	mount    env.Disk
-	m        *memstate.Machine[*tally]
-	failed   error
-	repaired []string
+	t         tb
+	scheduler *sim.Scheduler
+	disk      *diskmodel.Disk
+	tasks     *env.Tasks
+	mount     env.Disk
+	m         *memstate.Machine[*tally]
+	failed    error
+	repaired  []string
 }
 
-func newDisk(seed uint64) (*sim.Kernel, *diskmodel.Disk) {
+func newDisk(seed uint64) (*sim.Scheduler, *diskmodel.Disk) {
 	k := sim.New(seed)
 	return k, diskmodel.New(k, 1, diskmodel.DefaultConfig())
 }
 
 // boot starts a process on the disk.
-func boot(t tb, k *sim.Kernel, d *diskmodel.Disk) *life {
+func boot(t tb, k *sim.Scheduler, d *diskmodel.Disk) *life {
 	loop := eventloop.New(k)
-	l := &life{Loop: loop, t: t, kernel: k, disk: d, tasks: &env.Tasks{}, mount: d.Mount(loop.Do)}
+	l := &life{Loop: loop, t: t, scheduler: k, disk: d, tasks: &env.Tasks{}, mount: d.Mount(loop.Do)}
 	l.m = memstate.New(env.Env{Disk: l.mount, Clock: l}, l.tasks, memstate.Config[*tally]{
 		Dir: dir, New: newTally, Stream: streamTally, KeptBytes: 200,
 		OnRepaired: func(r wal.Repaired) { l.repaired = append(l.repaired, r.File) },
@@ -160,7 +160,7 @@ func fresh(t tb, seed uint64) *life {
 	return l
 }
 
-// until runs the kernel until `cond` returns true.
+// until runs the scheduler until `cond` returns true.
 func (l *life) until(cond func() bool) {
 	l.t.Helper()
 	if !l.Until(cond) {
@@ -277,7 +277,7 @@ func (l *life) end(mode int) {
 // reborn ends the process and starts another one on the same disk.
 func (l *life) reborn(mode int) *life {
 	l.end(mode)
-	return boot(l.t, l.kernel, l.disk)
+	return boot(l.t, l.scheduler, l.disk)
 }
 
 // records returns the names of the checkpoint files, without temporary ones.

@@ -28,7 +28,7 @@ import (
 // and only the parts of the engine that a replica needs.
 type cluster struct {
 	t          *testing.T
-	k          *sim.Kernel
+	k          *sim.Scheduler
 	nodes      []*node
 	genesis    []membership.Member
 	lease      lease.Config

@@ -24,7 +24,7 @@ import (
 // another one in one turn of its event loop are in one frame.
 type crowd struct {
 	b          testing.TB
-	k          *sim.Kernel
+	k          *sim.Scheduler
 	nodes      []*crowdNode
 	leases     lease.Config
 	heartbeats int // number of heartbeats that have arrived

@@ -24,7 +24,7 @@ import (
 type world struct {
 	*eventloop.Loop
 	t       *testing.T
-	k       *sim.Kernel
+	k       *sim.Scheduler
 	r       *Replica
 	sent    []wire.Message
 	woken   bool

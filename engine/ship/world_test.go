@@ -39,7 +39,7 @@ type tester interface {
 // world is a few simulated nodes that transfer files to each other.
 type world struct {
 	t     tester
-	k     *sim.Kernel
+	k     *sim.Scheduler
 	net   *netmodel.Net
 	hosts []*host
 }

@@ -69,9 +69,9 @@ func TestCrashAtEveryOperation(t *testing.T) {
 // procedure or the recovery ended before the crash.
 func live(t *testing.T, p *procedure, h history, want *process, mode, k, j int) (ended bool) {
 	t.Helper()
-	kernel := sim.New(uint64(1000*k + j))
-	disk := diskmodel.New(kernel, 1, diskmodel.DefaultConfig())
-	m := boot(t, kernel, disk)
+	scheduler := sim.New(uint64(1000*k + j))
+	disk := diskmodel.New(scheduler, 1, diskmodel.DefaultConfig())
+	m := boot(t, scheduler, disk)
 	m.format()
 	m.open()
 	p.prepare(m)
@@ -85,7 +85,7 @@ func live(t *testing.T, p *procedure, h history, want *process, mode, k, j int) 
 		open = (*modelled).open
 	}
 	if j > 0 {
-		m = boot(t, kernel, disk)
+		m = boot(t, scheduler, disk)
 		again := m
 		if !m.interrupt(mode, j, func(done func()) {
 			again.tasks.Go("open", func(*env.Task) { again.log.Open(func(machine.Checkpoint, error) { done() }) })
@@ -94,7 +94,7 @@ func live(t *testing.T, p *procedure, h history, want *process, mode, k, j int) 
 		}
 		m.end(mode)
 	}
-	m = boot(t, kernel, disk)
+	m = boot(t, scheduler, disk)
 	c := open(m)
 	if c.Index != p.before && c.Index != p.after || ended && c.Index != p.after {
 		t.Fatalf("mode %d, operation %d, %d: opened at index %d, ended: %v", mode, k, j, c.Index, ended)
@@ -133,7 +133,7 @@ func (m *modelled) interrupt(mode, k int, begin func(done func())) bool {
 	defer m.disk.Observe(nil)
 	begin(func() { done = true })
 	for !done && !dead {
-		if !m.kernel.Step() {
+		if !m.scheduler.Step() {
 			m.t.Fatalf("nothing left to happen (failed: %v)", m.failed)
 		}
 	}
@@ -202,7 +202,7 @@ func (m *modelled) scrub() {
 // tidy checks that the disk has only the log's segments, their indexes and one checkpoint.
 func (m *modelled) tidy() {
 	m.t.Helper()
-	for m.kernel.Step() { // wait until removals have ended
+	for m.scheduler.Step() { // wait until removals have ended
 	}
 	named := map[string]bool{}
 	for _, s := range m.log.Segments() {

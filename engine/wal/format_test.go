@@ -14,11 +14,11 @@ import (
 func TestAFormattedLogIsDurable(t *testing.T) {
 	found := 0
 	for died, ended := 1, false; !ended; died++ {
-		kernel := sim.New(uint64(died))
-		m := boot(t, kernel, diskmodel.New(kernel, 1, diskmodel.DefaultConfig()))
+		scheduler := sim.New(uint64(died))
+		m := boot(t, scheduler, diskmodel.New(scheduler, 1, diskmodel.DefaultConfig()))
 		ended = !m.interrupt(-1, died, func(done func()) { m.log.Format(nil, func(error) { done() }) })
 		m.end(-1)
-		m = boot(t, kernel, m.disk)
+		m = boot(t, scheduler, m.disk)
 		var err error
 		m.await(func(done func()) { m.log.Format(nil, func(e error) { err = e; done() }) })
 		if errors.Is(err, wal.ErrFormatted) {
@@ -27,7 +27,7 @@ func TestAFormattedLogIsDurable(t *testing.T) {
 			t.Fatalf("operation %d: %v", died, err)
 		}
 		m.end(int(diskmodel.LoseAll))
-		m = boot(t, kernel, m.disk)
+		m = boot(t, scheduler, m.disk)
 		m.open()
 		m.tasks.Stop()
 	}

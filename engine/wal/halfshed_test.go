@@ -49,8 +49,8 @@ func (c countedClock) Post(f func()) {
 // loop must get a turn after each comparison.
 func TestADamagedCheckpointLeavesTurnsToOthers(t *testing.T) {
 	const segments = 300
-	kernel := sim.New(1)
-	m := boot(t, kernel, diskmodel.New(kernel, 1, diskmodel.DefaultConfig()))
+	scheduler := sim.New(1)
+	m := boot(t, scheduler, diskmodel.New(scheduler, 1, diskmodel.DefaultConfig()))
 	m.format()
 	m.open()
 	for i := range segments {
@@ -63,7 +63,7 @@ func TestADamagedCheckpointLeavesTurnsToOthers(t *testing.T) {
 	m.rotTwice(m.newestRecord())
 	m.end(-1)
 
-	m = boot(t, kernel, m.disk)
+	m = boot(t, scheduler, m.disk)
 	posts := 0
 	m.log = wal.New(env.Env{Disk: m.mount, Clock: countedClock{m.loop, &posts}}, m.tasks, wal.Config{
 		Dir: "groups/7", Genesis: small, TailBytes: 4096,
@@ -82,8 +82,8 @@ func TestADamagedCheckpointLeavesTurnsToOthers(t *testing.T) {
 func TestDamageBesideTrimmedSegments(t *testing.T) {
 	found := 0
 	for seed := range uint64(60) {
-		kernel := sim.New(seed)
-		m := boot(t, kernel, diskmodel.New(kernel, 1, diskmodel.DefaultConfig()))
+		scheduler := sim.New(seed)
+		m := boot(t, scheduler, diskmodel.New(scheduler, 1, diskmodel.DefaultConfig()))
 		m.format()
 		m.open()
 		m.apply(makeHistory(61, 200), 200)
@@ -97,7 +97,7 @@ func TestDamageBesideTrimmedSegments(t *testing.T) {
 		}
 		found++
 		m.rotTwice(m.newestRecord())
-		m = boot(t, kernel, m.disk)
+		m = boot(t, scheduler, m.disk)
 		m.open()
 		if m.repairedCheckpoints() != 1 {
 			t.Errorf("seed %d: %d checkpoint files reported as damaged, want 1", seed, m.repairedCheckpoints())
@@ -132,7 +132,7 @@ func TestOpenFreesAFullDisk(t *testing.T) {
 				}
 				files := m.segmentFiles()
 
-				m = boot(t, m.kernel, m.disk)
+				m = boot(t, m.scheduler, m.disk)
 				var got error
 				survived = !m.interrupt(int(diskmodel.KeepPrefix), lost, func(done func()) {
 					m.log.Open(func(_ machine.Checkpoint, err error) { got = err; done() })
@@ -141,7 +141,7 @@ func TestOpenFreesAFullDisk(t *testing.T) {
 					m.end(-1)
 				}
 				m.disk.SetCapacity(0)
-				m = boot(t, m.kernel, m.disk)
+				m = boot(t, m.scheduler, m.disk)
 				m.open()
 				switch spare := files > len(m.log.Segments()); {
 				case !survived:

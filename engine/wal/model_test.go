@@ -15,21 +15,21 @@ import (
 
 // modelled is one process with a log on the simulator's disk.
 type modelled struct {
-	t      *testing.T
-	kernel *sim.Kernel
-	disk   *diskmodel.Disk
-	tasks  *env.Tasks
-	mount  env.Disk
-	log    *wal.Log
-	failed error
-	loop   *eventloop.Loop // event loop of the current process
+	t         *testing.T
+	scheduler *sim.Scheduler
+	disk      *diskmodel.Disk
+	tasks     *env.Tasks
+	mount     env.Disk
+	log       *wal.Log
+	failed    error
+	loop      *eventloop.Loop // event loop of the current process
 
 	damaged  []wal.BadFile
 	repaired []wal.Repaired
 }
 
-func boot(t *testing.T, k *sim.Kernel, d *diskmodel.Disk) *modelled {
-	m := &modelled{t: t, kernel: k, disk: d, loop: eventloop.New(k)}
+func boot(t *testing.T, k *sim.Scheduler, d *diskmodel.Disk) *modelled {
+	m := &modelled{t: t, scheduler: k, disk: d, loop: eventloop.New(k)}
 	m.restart()
 	return m
 }
@@ -37,7 +37,7 @@ func boot(t *testing.T, k *sim.Kernel, d *diskmodel.Disk) *modelled {
 // restart starts a new process on the same disk.
 func (m *modelled) restart() {
 	m.loop.End()
-	m.loop = eventloop.New(m.kernel)
+	m.loop = eventloop.New(m.scheduler)
 	m.tasks = &env.Tasks{}
 	m.mount = m.disk.Mount(m.loop.Do)
 	m.failed, m.damaged, m.repaired = nil, nil, nil
@@ -48,13 +48,13 @@ func (m *modelled) restart() {
 	}, func(err error) { m.failed = err })
 }
 
-// await calls `begin`, and then runs the kernel until `begin` has called `done`.
+// await calls `begin`, and then runs the scheduler until `begin` has called `done`.
 func (m *modelled) await(begin func(done func())) {
 	m.t.Helper()
 	called := false
 	begin(func() { called = true })
 	for !called {
-		if !m.kernel.Step() {
+		if !m.scheduler.Step() {
 			m.t.Fatalf("nothing left to happen (failed: %v)", m.failed)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 
 // full returns a log on a full disk. The log has many segments that it can remove after a trim.
 func full(t *testing.T, seed uint64, h history) *modelled {
-	kernel := sim.New(seed)
-	m := boot(t, kernel, diskmodel.New(kernel, 1, diskmodel.DefaultConfig()))
+	scheduler := sim.New(seed)
+	m := boot(t, scheduler, diskmodel.New(scheduler, 1, diskmodel.DefaultConfig()))
 	m.format()
 	m.open()
 	m.apply(h, uint64(len(h)))
@@ -82,13 +82,13 @@ func TestPowerLossAfterAProcessDiedShedding(t *testing.T) {
 // result is true if `then` ended before the power loss.
 func (m *modelled) losePowerDuring(steps int, then func(m *modelled) func(done func())) (survived bool) {
 	mode := int([...]diskmodel.LossMode{diskmodel.TornSector, diskmodel.KeepSubset}[steps%2])
-	m = boot(m.t, m.kernel, m.disk)
+	m = boot(m.t, m.scheduler, m.disk)
 	if survived = !m.interrupt(mode, steps, then(m)); survived {
 		m.end(mode)
 	}
 	reported := m.repaired
 	m.disk.SetFull(false)
-	m = boot(m.t, m.kernel, m.disk)
+	m = boot(m.t, m.scheduler, m.disk)
 	m.open()
 	m.scrub()
 	reported = append(reported, m.repaired...)
@@ -107,12 +107,12 @@ func TestPowerLossAfterShedding(t *testing.T) {
 		segments := m.segmentFiles()
 		m.await(m.shedTo(2))
 		for m.segmentFiles() == segments {
-			if !m.kernel.Step() {
+			if !m.scheduler.Step() {
 				t.Fatal("no segment goes")
 			}
 		}
 		m.end(int(diskmodel.KeepSubset))
-		boot(t, m.kernel, m.disk).open()
+		boot(t, m.scheduler, m.disk).open()
 	}
 }
 
@@ -131,7 +131,7 @@ func TestALostRecordOnAFullDisk(t *testing.T) {
 				t.Fatalf("no %s", name)
 			}
 			m.end(-1)
-			m = boot(t, m.kernel, m.disk)
+			m = boot(t, m.scheduler, m.disk)
 			var got error
 			m.await(func(done func()) {
 				m.log.Open(func(_ machine.Checkpoint, err error) { got = err; done() })
@@ -141,7 +141,7 @@ func TestALostRecordOnAFullDisk(t *testing.T) {
 			}
 			m.end(-1)
 			m.disk.SetFull(false)
-			m = boot(t, m.kernel, m.disk)
+			m = boot(t, m.scheduler, m.disk)
 			m.open()
 			newest := m.newestRecord()
 			first, _ := m.disk.ReadRaw(newest)
@@ -165,13 +165,13 @@ func TestDamageAfterAProcessDiedShedding(t *testing.T) {
 			m.await(m.syncDir)
 			ended = !m.interrupt(-1, died, m.shedTo(1))
 			m.end(-1)
-			m = boot(t, m.kernel, m.disk)
+			m = boot(t, m.scheduler, m.disk)
 			m.open()
 			m.await(m.syncDir)
 			m.end(int(diskmodel.LoseAll))
 			m.disk.SetFull(false)
 			m.rot(m.newestRecord() + suffix)
-			m = boot(t, m.kernel, m.disk)
+			m = boot(t, m.scheduler, m.disk)
 			m.open()
 			m.tasks.Stop()
 		}
@@ -191,7 +191,7 @@ func afterSparing(t *testing.T, free func(*modelled)) {
 		ended = !m.interrupt(-1, died, m.shedTo(1))
 		m.end(-1)
 		m.disk.SetShortage(diskmodel.Copies)
-		m = boot(t, m.kernel, m.disk)
+		m = boot(t, m.scheduler, m.disk)
 		var err error
 		m.await(func(done func()) { m.log.Open(func(_ machine.Checkpoint, e error) { err = e; done() }) })
 		if err == nil && m.segmentFiles() > len(m.log.Segments()) {

@@ -20,11 +20,11 @@ func InEvent(dump, root string) string {
 			simulation = g
 		case !g.switched && strings.HasPrefix(g.creator, "iter.Pull"):
 			coroutine = g
-		case strings.HasPrefix(g.creator, module+"internal/sim/tools/harness.apart"): // the event waits for a check of a test
+		case strings.HasPrefix(g.creator, module+"sim/tools/harness.apart"): // the event waits for a check of a test
 			return text(relevant(g.calls))
 		}
 	}
-	if !slices.ContainsFunc(simulation.calls, func(f frame) bool { return strings.HasPrefix(f.function, module+"sim.(*Kernel)") }) {
+	if !slices.ContainsFunc(simulation.calls, func(f frame) bool { return strings.HasPrefix(f.function, module+"sim.(*Scheduler)") }) {
 		return ""
 	}
 	if simulation.switched { // the event has resumed a coroutine, such as an env.Task

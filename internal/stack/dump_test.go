@@ -24,8 +24,8 @@ example.com/kv/store.(*Store).Apply(0xc0001, {0x5, 0x1, {0x1, 0x2, 0x3}})
 	/home/me/kv/store.go:44 +0x5f
 github.com/lockstep-log/lockstep/engine/replica.(*Replica).applyEntry(0x1)
 	/home/me/lockstep/engine/replica/apply.go:75 +0x5f
-github.com/lockstep-log/lockstep/sim.(*Kernel).Step(0x1)
-	/home/me/lockstep/sim/kernel.go:75 +0x5f
+github.com/lockstep-log/lockstep/sim.(*Scheduler).Step(0x1)
+	/home/me/lockstep/sim/scheduler.go:75 +0x5f
 github.com/lockstep-log/lockstep/sim/explore.simulate({0x1, 0x2})
 	/home/me/lockstep/sim/explore/run.go:80 +0x10`
 

@@ -29,7 +29,7 @@ var own = []string{module, root, "go.etcd.io/raft/", "google.golang.org/protobuf
 // loops identifies the functions that run event loops: their names begin with one of these strings.
 // A printed stack ends there, because the callers of an event loop do not explain what happens in
 // an event.
-var loops = []string{module + "sim.(*Kernel)", module + "sim/eventloop.", module + "adapter/osenv."}
+var loops = []string{module + "sim.(*Scheduler)", module + "sim/eventloop.", module + "adapter/osenv."}
 
 func (f frame) begins(with []string) bool {
 	return slices.ContainsFunc(with, func(start string) bool { return strings.HasPrefix(f.function, start) })

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cli"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestSweepDetectsNondeterminism(t *testing.T) {
@@ -16,11 +16,11 @@ func TestSweepDetectsNondeterminism(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	r := runProgram(t, "flawed", dir, "sweep", "--seeds", "1..6", "--scenario", "fickle", "--audit", "100%", "--keep", "2", "--report", "r.json")
-	report, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "r.json")))
+	report, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
 	if err != nil || r.code != cli.Nondeterministic {
 		t.Fatalf("code %d, %v: %s%s", r.code, err, r.out, r.errors)
 	}
-	if report.Audited != 6 || report.Failed != 6 || len(report.Kinds) != 1 || report.Kinds[0].Oracle != coreexplore.Nondeterminism {
+	if report.Audited != 6 || report.Failed != 6 || len(report.Kinds) != 1 || report.Kinds[0].Oracle != sweep.Nondeterminism {
 		t.Errorf("%d audited, %d failed, kinds %+v", report.Audited, report.Failed, report.Kinds)
 	}
 	if !strings.Contains(r.out, "6 runs repeated, 6 of them with another hash") {
@@ -46,7 +46,7 @@ func TestTheFirstEventThatDiffersIsShown(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	r := runProgram(t, "unsteady", dir, "sweep", "--seeds", "1..2", "--audit", "100%", "--report", "r.json")
-	report, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "r.json")))
+	report, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
 	if err != nil || r.code != cli.Nondeterministic || len(report.Failures) != 2 {
 		t.Fatalf("code %d, %v: %s%s", r.code, err, r.out, r.errors)
 	}

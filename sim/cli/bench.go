@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockstep-log/lockstep/input/flags"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/internal/input/flags"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 type benchFlags struct {
@@ -52,20 +52,20 @@ func (f *benchFlags) run(c *cobra.Command, r *explore.Registry, args []string) e
 		return err
 	}
 	if c.Flags().Changed("seeds") && f.seeds < 1 || f.seeds > 1_000_000 {
-		return core.BadInputf("--seeds %d: it must be from 1 to 1000000", f.seeds)
+		return commands.BadInputf("--seeds %d: it must be from 1 to 1000000", f.seeds)
 	}
-	defer core.Interruptible(c)()
+	defer commands.Interruptible(c)()
 	runtime.GOMAXPROCS(1)
-	coreexplore.CollectRarely() // as in the workers of a sweep
+	sweep.CollectRarely() // as in the workers of a sweep
 	stop, err := flags.StartCPUProfile(f.profile)
 	if err != nil {
-		return core.BadInputf("--cpuprofile: %w", err)
+		return commands.BadInputf("--cpuprofile: %w", err)
 	}
 	var all []*explore.Measurement
 	for _, ref := range references {
 		m, err := r.Measure(c.Context(), ref, cmp.Or(f.seeds, ref.Seeds))
 		if err != nil {
-			return core.BadInputf("bench: %w", err)
+			return commands.BadInputf("bench: %w", err)
 		}
 		all = append(all, m)
 		if c.Context().Err() != nil {
@@ -73,16 +73,16 @@ func (f *benchFlags) run(c *cobra.Command, r *explore.Registry, args []string) e
 		}
 	}
 	if err := stop(); err != nil {
-		return core.BadInputf("--cpuprofile: %w", err)
+		return commands.BadInputf("--cpuprofile: %w", err)
 	}
 	if f.json {
-		if err := core.PrintJSON(c.OutOrStdout(), map[string]any{"measurements": all}); err != nil {
+		if err := commands.PrintJSON(c.OutOrStdout(), map[string]any{"measurements": all}); err != nil {
 			return err
 		}
 	} else {
 		printBench(c.OutOrStdout(), all)
 	}
-	return core.ExitWith(benchCode(c, all))
+	return commands.ExitWith(benchCode(c, all))
 }
 
 func benchCode(c *cobra.Command, all []*explore.Measurement) int {
@@ -113,13 +113,13 @@ next:
 				continue next
 			}
 		}
-		return nil, core.BadInputf("bench: unknown reference workload %q; known: %s", name, strings.Join(referenceNames(), ", "))
+		return nil, commands.BadInputf("bench: unknown reference workload %q; known: %s", name, strings.Join(referenceNames(), ", "))
 	}
 	return out, nil
 }
 
 func printBench(w io.Writer, all []*explore.Measurement) {
-	t := core.NewTable(w, "")
+	t := commands.NewTable(w, "")
 	t.Row("workload", "seeds", "failed", "p50 ms", "p99 ms", "mean ms", "cpu ms", "ratio", "events/s", "virtual/real", "ops ok", "peak MiB", "hashes")
 	for _, m := range all {
 		t.Row(m.Reference, fmt.Sprint(m.Seeds), fmt.Sprint(m.Failed), fmt.Sprintf("%.1f", m.P50Ms), fmt.Sprintf("%.1f", m.P99Ms),

@@ -9,11 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/page"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
+	"github.com/lockstep-log/lockstep/sim/cluster/enginestory"
+	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/page"
+	"github.com/lockstep-log/lockstep/sim/tools/story"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // checked is the output of "sim check --json".
@@ -36,40 +36,40 @@ func newCheck() *cobra.Command {
 			"history.",
 		Example: "  sim run --seed 42 --history h.jsonl && sim check h.jsonl\n" +
 			"  sim check live.jsonl --html live.html",
-		Args: core.OneArg("the history file"),
+		Args: commands.OneArg("the history file"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := core.Distinct("the history", args[0], "--html", html); err != nil {
+			if err := commands.Distinct("the history", args[0], "--html", html); err != nil {
 				return err
 			}
 			h, err := readHistory(args[0])
 			if err != nil {
-				return core.Unreadable("check", args[0], "sim run --seed N --history FILE", err)
+				return commands.Unreadable("check", args[0], "sim run --seed N --history FILE", err)
 			}
 			a := &checked{History: args[0], Source: h.Meta.Source, Ops: len(h.Ops), Report: checker.Check(h, checker.Options{Porcupine: true})}
 			a.Passed = a.Report.Passed()
 			code := checkCode(h, a)
 			if code == NothingProven {
 				a.Passed = false
-				a.Report.Violations = []checker.Violation{{Oracle: coreexplore.NothingProven, Message: "no operation succeeded"}}
+				a.Report.Violations = []checker.Violation{{Oracle: sweep.NothingProven, Message: "no operation succeeded"}}
 			}
 			if a.Report.Violations == nil {
 				// An empty list is written as [] in JSON, and nil as null.
 				a.Report.Violations = []checker.Violation{}
 			}
 			if html != "" {
-				if err := core.WritePage(html, historyPage(h, a)); err != nil {
+				if err := commands.WritePage(html, historyPage(h, a)); err != nil {
 					return err
 				}
 			}
 			if asJSON {
-				err = core.PrintJSON(c.OutOrStdout(), a)
+				err = commands.PrintJSON(c.OutOrStdout(), a)
 			} else {
 				printCheck(c.OutOrStdout(), h, a)
 			}
 			if err != nil {
 				return err
 			}
-			return core.ExitWith(code)
+			return commands.ExitWith(code)
 		},
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
@@ -121,21 +121,21 @@ func printCheck(w io.Writer, h *checker.History, a *checked) {
 	for _, l := range h.Logs {
 		records += len(l.Records)
 	}
-	t := core.NewTable(w, "History")
+	t := commands.NewTable(w, "History")
 	t.Row("source", a.Source)
 	t.Row("operations", fmt.Sprint(a.Ops))
 	t.Row("records", fmt.Sprintf("%d; partitions %d", records, len(h.Logs)))
 	t.End()
 	if len(a.Report.Violations) > 0 {
-		t = core.NewTable(w, "Violations")
+		t = commands.NewTable(w, "Violations")
 		for _, v := range a.Report.Violations {
-			t.Row(coreexplore.Brief(v.String()))
+			t.Row(sweep.Brief(v.String()))
 		}
 		t.End()
 	}
-	t = core.NewTable(w, "Oracles")
+	t = commands.NewTable(w, "Oracles")
 	for _, v := range a.Report.Verdicts {
-		said := coreexplore.Verdict{Checked: v.Checked, InHistory: v.Checked, Violations: v.Violations}
+		said := sweep.Verdict{Checked: v.Checked, InHistory: v.Checked, Violations: v.Violations}
 		t.Row(v.Oracle, said.Text(), said.CheckedText())
 	}
 	t.End()

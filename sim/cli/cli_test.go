@@ -17,12 +17,12 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
@@ -391,11 +391,11 @@ func TestSweepOfTheBinary(t *testing.T) {
 		t.Error("--json printed another report than was saved")
 	}
 	whole := run(t, dir, args("1..6")...)
-	a, err := coreexplore.ParseReport(resumed)
+	a, err := sweep.ParseReport(resumed)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "out/r.json")))
+	b, err := sweep.ParseReport(read(t, filepath.Join(dir, "out/r.json")))
 	if err != nil || whole.code != cli.Passed {
 		t.Fatalf("code %d, %v", whole.code, err)
 	}
@@ -415,7 +415,7 @@ func TestAnInterruptedSweepWithATimeLimitDoesNotPass(t *testing.T) {
 	}
 	for range time.Tick(20 * time.Millisecond) {
 		b, _ := os.ReadFile(filepath.Join(dir, "r.json")) // it may not exist yet
-		if report, err := coreexplore.ParseReport(b); err == nil && report.Seeds > 0 {
+		if report, err := sweep.ParseReport(b); err == nil && report.Seeds > 0 {
 			break
 		}
 	}
@@ -455,7 +455,7 @@ func TestSweepStopsOnInterrupt(t *testing.T) {
 		if err != nil {
 			continue
 		}
-		if report, err = coreexplore.ParseReport(b); err != nil {
+		if report, err = sweep.ParseReport(b); err != nil {
 			t.Fatalf("a report that was saved on the way: %v", err)
 		}
 		if report.Seeds > 0 {
@@ -469,7 +469,7 @@ func TestSweepStopsOnInterrupt(t *testing.T) {
 	if code := cmd.ProcessState.ExitCode(); code != cli.Interrupted {
 		t.Errorf("code %d, want %d", code, cli.Interrupted)
 	}
-	last, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "r.json")))
+	last, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
 	if err != nil || last.Seeds < report.Seeds || last.Complete || last.Failed != 0 {
 		t.Errorf("the last report: %v; %d seeds after %d, %d failed, complete %v", err, last.Seeds, report.Seeds, last.Failed, last.Complete)
 	}

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 type crashFlags struct {
@@ -38,7 +38,7 @@ type crashResult struct {
 	Lost   uint64 `json:"lost"` // number of acknowledged records that were lost
 	WallNs int64  `json:"wallNs"`
 
-	Failures []coreexplore.Failure `json:"failures,omitempty"`
+	Failures []sweep.Failure `json:"failures,omitempty"`
 }
 
 func newCrashPoints(r *explore.Registry) *cobra.Command {
@@ -60,7 +60,7 @@ func newCrashPoints(r *explore.Registry) *cobra.Command {
 			"Each crash point is a seed of the scenario crashpoints-WORKLOAD, which sim run, sweep\n" +
 			"and shrink accept like any other scenario.",
 		Example: "  sim crashpoints\n  sim crashpoints --only roll,recycle --every 7",
-		Args:    core.NoArgs,
+		Args:    commands.NoArgs,
 		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c, r) },
 	}
 	flags := c.Flags()
@@ -74,13 +74,13 @@ func newCrashPoints(r *explore.Registry) *cobra.Command {
 
 func (f *crashFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if f.every < 1 || f.workers < 1 || f.workers > 1024 {
-		return core.BadInputf("--every %d, --workers %d: they must be at least 1, and --workers at most 1024", f.every, f.workers)
+		return commands.BadInputf("--every %d, --workers %d: they must be at least 1, and --workers at most 1024", f.every, f.workers)
 	}
 	workloads, err := f.workloads(r)
 	if err != nil {
 		return err
 	}
-	defer core.Interruptible(c)()
+	defer commands.Interruptible(c)()
 	out := c.OutOrStdout()
 	if f.json {
 		out = io.Discard
@@ -96,7 +96,7 @@ func (f *crashFlags) run(c *cobra.Command, r *explore.Registry) error {
 		fmt.Fprintf(out, "%-12s %10d %8d %8d %6d %8s   %s\n", result.Workload, result.Operations, result.Points, result.Failed,
 			result.Lost, time.Duration(result.WallNs).Round(time.Second), result.About)
 		if c.Context().Err() != nil {
-			return core.ExitWith(Interrupted)
+			return commands.ExitWith(Interrupted)
 		}
 	}
 	return f.end(c, all)
@@ -109,7 +109,7 @@ func (f *crashFlags) end(c *cobra.Command, all []crashResult) error {
 		points, failed = points+w.Points, failed+w.Failed
 	}
 	if f.json {
-		if err := core.PrintJSON(c.OutOrStdout(), map[string]any{"workloads": all, "points": points, "failed": failed}); err != nil {
+		if err := commands.PrintJSON(c.OutOrStdout(), map[string]any{"workloads": all, "points": points, "failed": failed}); err != nil {
 			return err
 		}
 	} else {
@@ -117,9 +117,9 @@ func (f *crashFlags) end(c *cobra.Command, all []crashResult) error {
 	}
 	switch {
 	case failed > 0:
-		return core.ExitWith(Violated)
+		return commands.ExitWith(Violated)
 	case points == 0:
-		return core.ExitWith(NothingProven)
+		return commands.ExitWith(NothingProven)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (f *crashFlags) print(w io.Writer, all []crashResult, points, failed uint64
 	fmt.Fprintln(w)
 	for _, result := range all {
 		for i := range result.Failures {
-			fmt.Fprintf(w, "%s    # %s\n", core.RepeatFailure(&result.Failures[i]), result.Failures[i].Oracle)
+			fmt.Fprintf(w, "%s    # %s\n", commands.RepeatFailure(&result.Failures[i]), result.Failures[i].Oracle)
 		}
 	}
 	fmt.Fprintf(w, "%s points=%d failed=%d\n", map[bool]string{true: "PASS", false: "FAIL"}[failed == 0], points, failed)
@@ -151,7 +151,7 @@ func (f *crashFlags) workloads(r *explore.Registry) ([]scenarios.CrashWorkload, 
 		return err != nil
 	})
 	if len(all) == 0 {
-		return nil, core.BadInputf("crashpoints: the registry has no scenario crashpoints-...; scenarios.All contains all of them, and scenarios.Machines some")
+		return nil, commands.BadInputf("crashpoints: the registry has no scenario crashpoints-...; scenarios.All contains all of them, and scenarios.Machines some")
 	}
 	var names []string
 	for _, w := range all {
@@ -159,7 +159,7 @@ func (f *crashFlags) workloads(r *explore.Registry) ([]scenarios.CrashWorkload, 
 	}
 	for _, name := range f.only {
 		if !slices.Contains(names, name) {
-			return nil, core.BadInputf("--only: no workload %q; there are %s", name, strings.Join(names, ", "))
+			return nil, commands.BadInputf("--only: no workload %q; there are %s", name, strings.Join(names, ", "))
 		}
 	}
 	return slices.DeleteFunc(all, func(w scenarios.CrashWorkload) bool {
@@ -174,7 +174,7 @@ func (f *crashFlags) enumerate(c *cobra.Command, r *explore.Registry, w scenario
 	result := crashResult{Workload: w.Name, About: w.About}
 	var err error
 	if result.Operations, err = w.Operations(r.Options); err != nil {
-		return result, core.BadInputf("crashpoints: %s: %w", w.Name, err)
+		return result, commands.BadInputf("crashpoints: %s: %w", w.Name, err)
 	}
 	sweep := &explore.Sweep{
 		Registry: r, Scenarios: []string{w.Scenario().Name}, From: 1, To: w.Points(result.Operations),
@@ -182,12 +182,12 @@ func (f *crashFlags) enumerate(c *cobra.Command, r *explore.Registry, w scenario
 		Pool:      explore.Pool{Command: explore.SelfCommand, Workers: f.workers, Budget: explore.DefaultBudget()},
 		Artefacts: f.artefacts, Keep: 20,
 	}
-	progress := core.NewProgress(c.ErrOrStderr(), nil, 0)
+	progress := commands.NewProgress(c.ErrOrStderr(), nil, 0)
 	sweep.Progress = progress.Sweep
 	report, err := sweep.Run(c.Context())
 	progress.End()
 	if err != nil {
-		return result, core.BadInputf("crashpoints: %w", err)
+		return result, commands.BadInputf("crashpoints: %w", err)
 	}
 	result.Points, result.Failed, result.Failures = report.Seeds, report.Failed, report.Failures
 	result.Lost, result.WallNs = uint64(report.Metrics.DataLoss), report.ElapsedNs
@@ -195,9 +195,9 @@ func (f *crashFlags) enumerate(c *cobra.Command, r *explore.Registry, w scenario
 }
 
 // shardOf returns the shard with the seeds 1, n+1, 2n+1 and so on.
-func shardOf(n uint64) coreexplore.Shard {
+func shardOf(n uint64) sweep.Shard {
 	if n == 1 {
-		return coreexplore.Shard{}
+		return sweep.Shard{}
 	}
-	return coreexplore.Shard{Index: 1, Of: n}
+	return sweep.Shard{Index: 1, Of: n}
 }

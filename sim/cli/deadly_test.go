@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // TestOnlyTheSeedThatKillsItsWorkerFails checks a sweep in which some runs end or block their
@@ -21,7 +21,7 @@ func TestOnlyTheSeedThatKillsItsWorkerFails(t *testing.T) {
 	if r.code != cli.Violated || !strings.Contains(r.out, "12 of 12: 8 passed, 4 failed") {
 		t.Fatalf("code %d\n%s%s", r.code, r.out, r.errors)
 	}
-	report, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "r.json")))
+	report, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
 	if err != nil || !report.Complete || len(report.Failures) != 4 {
 		t.Fatalf("%v: %+v", err, report)
 	}
@@ -29,10 +29,10 @@ func TestOnlyTheSeedThatKillsItsWorkerFails(t *testing.T) {
 		seed            uint64
 		oracle, message string
 	}{
-		{2, coreexplore.Crash, "the worker died: panic: somewhere else"},
-		{4, coreexplore.Hang, "no result after 5s"},
-		{6, coreexplore.Memory, "the worker used more than its budget of 200 MiB"},
-		{8, coreexplore.Crash, "the worker died: exit status 0"},
+		{2, sweep.Crash, "the worker died: panic: somewhere else"},
+		{4, sweep.Hang, "no result after 5s"},
+		{6, sweep.Memory, "the worker used more than its budget of 200 MiB"},
+		{8, sweep.Crash, "the worker died: exit status 0"},
 	} {
 		f := report.Failures[i]
 		if f.Seed != want.seed || f.Oracle != want.oracle || f.Message != want.message {

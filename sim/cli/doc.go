@@ -4,7 +4,7 @@
 //
 //	func main() { os.Exit(cli.Main(explore.Registry{Scenarios: mine, Options: options})) }
 //
-// The commands that work for any guest of the simulator are in internal/sim/tools/cli. This package adds those that only the
+// The commands that work for any guest of the simulator are in sim/tools/commands. This package adds those that only the
 // engine has: check, mutants, crashpoints and bench.
 //
 // An argument that ends in .yaml or .yml is a cluster file. The commands for any guest then build its programs, and run

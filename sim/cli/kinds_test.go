@@ -7,9 +7,9 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // programs has variants of the command sim for tests. The test binary itself contains them, because
@@ -34,7 +34,7 @@ func TestSweepPrintsEachKindOfFailureOnce(t *testing.T) {
 	if r.code != cli.Violated {
 		t.Fatalf("code %d: %s", r.code, r.errors)
 	}
-	report, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "r.json")))
+	report, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
 	if err != nil || len(report.Kinds) != 1 || report.Kinds[0].Count != 8 || len(report.Failures) != 8 {
 		t.Fatalf("kinds %+v of %d failures, %v", report.Kinds, len(report.Failures), err)
 	}

@@ -8,20 +8,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockstep-log/lockstep/buildinfo"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
+	"github.com/lockstep-log/lockstep/internal/buildinfo"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/sim/tools/commands"
 )
 
 // Exit codes; see the package comment.
 const (
-	Passed           = core.Passed
-	Violated         = core.Violated
-	BadInput         = core.BadInput
-	Nondeterministic = core.Nondeterministic
-	NothingProven    = core.NothingProven
-	Interrupted      = core.Interrupted
+	Passed           = commands.Passed
+	Violated         = commands.Violated
+	BadInput         = commands.BadInput
+	Nondeterministic = commands.Nondeterministic
+	NothingProven    = commands.NothingProven
+	Interrupted      = commands.Interrupted
 )
 
 // Main runs the command line of this process and returns its exit code.
@@ -37,18 +37,18 @@ func Main(r explore.Registry) int {
 
 // Run runs a command line and returns its exit code.
 func Run(ctx context.Context, r explore.Registry, args []string, in io.Reader, out, errs io.Writer) int {
-	tool := core.Tool{
+	tool := commands.Tool{
 		Registry: r.Tools(), Version: buildinfo.Text(),
-		Clusters: &core.Clusters{
+		Clusters: &commands.Clusters{
 			Open: clusterfile.Open, OpenCovered: clusterfile.OpenCovered, Inherited: clusterfile.Inherited,
 			Known: clusterfile.KnownFiles, Accepted: clusterfile.Accepted,
 		},
 		Commands: []*cobra.Command{
-			newCrashPoints(&r), newMutants(&r), core.ShowingWork(newCheck()), core.ShowingWork(newBench(&r)),
+			newCrashPoints(&r), newMutants(&r), commands.ShowingWork(newCheck()), commands.ShowingWork(newBench(&r)),
 		},
 	}
 	for _, ref := range explore.References() {
-		tool.References = append(tool.References, core.Listed{Name: ref.Name, About: ref.Scenario.About})
+		tool.References = append(tool.References, commands.Listed{Name: ref.Name, About: ref.Scenario.About})
 	}
 	return tool.Run(ctx, args, in, out, errs)
 }

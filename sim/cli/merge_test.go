@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cli"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestMergeOfShards(t *testing.T) {
@@ -31,11 +31,11 @@ func TestMergeOfShards(t *testing.T) {
 	if r.code != cli.Violated || !strings.Contains(r.out, "FAIL seeds=1..12 failed=6 of 12, first seed=2 ") {
 		t.Errorf("code %d: %q %s", r.code, lastLines(r.out, 2), r.errors)
 	}
-	merged, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "merged.json")))
+	merged, err := sweep.ParseReport(read(t, filepath.Join(dir, "merged.json")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	whole, err := coreexplore.ParseReport(read(t, filepath.Join(dir, "whole.json")))
+	whole, err := sweep.ParseReport(read(t, filepath.Join(dir, "whole.json")))
 	if err != nil || merged.Hashes != whole.Hashes || merged.Ops != whole.Ops || merged.Seeds != 12 || !merged.Complete {
 		t.Errorf("%v: merged %v %+v, in one %v %+v", err, merged.Hashes, merged.Ops, whole.Hashes, whole.Ops)
 	}

@@ -15,12 +15,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockstep-log/lockstep/input"
-	"github.com/lockstep-log/lockstep/input/waiting"
+	"github.com/lockstep-log/lockstep/internal/input"
+	"github.com/lockstep-log/lockstep/internal/input/waiting"
 	"github.com/lockstep-log/lockstep/internal/shell"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/cli"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/mutants"
+	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 type mutantFlags struct {
@@ -49,7 +50,7 @@ func newMutants(r *explore.Registry) *cobra.Command {
 			"first. Usually it still finds the bug, so the other seeds need not be run.",
 		Example: "  sim mutants --only B01,B34 --budget 500\n" +
 			"  sim mutants --only B34 --keep out && out/B34 shrink --seed N     # N is the printed seed",
-		Args: core.NoArgs,
+		Args: commands.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c, r) },
 	}
 	flags := c.Flags()
@@ -66,35 +67,35 @@ func newMutants(r *explore.Registry) *cobra.Command {
 }
 
 func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
-	if f.budget < 1 || f.budget > core.MaxSeeds || f.workers < 1 || f.workers > 1024 {
-		return core.BadInputf("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(core.MaxSeeds))
+	if f.budget < 1 || f.budget > commands.MaxSeeds || f.workers < 1 || f.workers > 1024 {
+		return commands.BadInputf("--budget %d, --workers %d: they must be at least 1, and at most %d and 1024", f.budget, f.workers, uint64(commands.MaxSeeds))
 	}
 	if f.time < 0 {
-		return core.BadInputf("--time %v: it must not be negative", f.time)
+		return commands.BadInputf("--time %v: it must not be negative", f.time)
 	}
 	if f.time > 0 && !c.Flags().Changed("budget") {
-		f.budget = core.MaxSeeds
+		f.budget = commands.MaxSeeds
 	}
 	known, err := f.knownSeeds()
 	if err != nil {
 		return err
 	}
-	defer core.Interruptible(c)()
-	module, err := explore.FindModule(c.Context())
+	defer commands.Interruptible(c)()
+	module, err := mutants.FindModule(c.Context())
 	if err != nil {
-		return core.BadInputf("%w", err)
+		return commands.BadInputf("%w", err)
 	}
 	defer waiting.Show(c, module.Doing)()
-	all, mutants, err := f.load(r, module)
+	all, planted, err := f.load(r, module)
 	if err != nil {
 		return err
 	}
 	dir, err := os.MkdirTemp("", "sim-mutants-")
 	if err != nil {
-		return core.BadInputf("%w", err)
+		return commands.BadInputf("%w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	hunt := &explore.Hunt{
+	hunt := &mutants.Hunt{
 		Module: module, Seeds: f.budget, Time: f.time, Known: known, Keep: f.keep,
 		Pool: explore.Pool{Workers: f.workers, Budget: explore.DefaultBudget()},
 	}
@@ -102,17 +103,17 @@ func (f *mutantFlags) run(c *cobra.Command, r *explore.Registry) error {
 	if f.json {
 		out = io.Discard
 	}
-	catches, err := huntAll(c.Context(), out, hunt, mutants, dir)
+	catches, err := huntAll(c.Context(), out, hunt, planted, dir)
 	if f.page != "" && err == nil {
 		err = writeMutantsPage(f.page, all, catches)
 	}
 	if f.json && err == nil {
-		err = core.PrintJSON(c.OutOrStdout(), map[string]any{"mutants": catches})
+		err = commands.PrintJSON(c.OutOrStdout(), map[string]any{"mutants": catches})
 	}
 	if err != nil {
 		return err
 	}
-	return core.ExitWith(mutantsCode(catches))
+	return commands.ExitWith(mutantsCode(catches))
 }
 
 // knownSeeds reads the file of --known.
@@ -121,81 +122,81 @@ func (f *mutantFlags) knownSeeds() (map[string]uint64, error) {
 		return nil, nil
 	}
 	if f.page != "" {
-		return nil, core.BadInputf("--known and --markdown cannot be combined: the page lists the lowest seeds, which --known does not look for")
+		return nil, commands.BadInputf("--known and --markdown cannot be combined: the page lists the lowest seeds, which --known does not look for")
 	}
 	page, err := input.Page.Read(f.known)
 	if err != nil {
-		return nil, core.BadInputf("--known: %w", err)
+		return nil, commands.BadInputf("--known: %w", err)
 	}
-	known := explore.KnownSeeds(page)
+	known := mutants.KnownSeeds(page)
 	if len(known) == 0 {
-		return nil, core.BadInputf("--known: %s has no table of planted bugs; sim mutants --markdown writes one", f.known)
+		return nil, commands.BadInputf("--known: %s has no table of planted bugs; sim mutants --markdown writes one", f.known)
 	}
 	return known, nil
 }
 
 // writeMutantsPage updates the table of planted bugs in a Markdown file. For bugs that were not tried
 // this time, it keeps the old results.
-func writeMutantsPage(file string, all []explore.Mutant, catches []*explore.Catch) error {
+func writeMutantsPage(file string, all []mutants.Mutant, catches []*mutants.Catch) error {
 	page, err := input.Page.Read(file)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		err = coreexplore.WriteFile(file, func(w io.Writer) error {
-			_, err := w.Write(explore.MutantsPage(page, all, catches))
+		err = sweep.WriteFile(file, func(w io.Writer) error {
+			_, err := w.Write(mutants.MutantsPage(page, all, catches))
 			return err
 		})
 	}
 	if err != nil {
-		return core.BadInputf("--markdown: %w", err)
+		return commands.BadInputf("--markdown: %w", err)
 	}
 	return nil
 }
 
 // load reads the patches of all planted bugs. The result `wanted` has the bugs that are given with
 // --only, or all bugs if this option is not used.
-func (f *mutantFlags) load(r *explore.Registry, module *explore.Module) (all, wanted []explore.Mutant, err error) {
+func (f *mutantFlags) load(r *explore.Registry, module *mutants.Module) (all, wanted []mutants.Mutant, err error) {
 	dir := f.dir
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(module.Dir, dir)
 	}
-	mutants, err := explore.LoadMutants(dir)
+	planted, err := mutants.LoadMutants(dir)
 	if err != nil {
-		return nil, nil, core.BadInputf("%w", err)
+		return nil, nil, commands.BadInputf("%w", err)
 	}
-	known := make([]string, len(mutants))
-	for i, m := range mutants {
+	known := make([]string, len(planted))
+	for i, m := range planted {
 		known[i] = m.ID
 		if _, err := r.Tools().Lookup(m.Scenario); err != nil {
-			return nil, nil, core.BadInputf("%s: %w", m.File, err)
+			return nil, nil, commands.BadInputf("%s: %w", m.File, err)
 		}
 	}
 	for _, id := range f.only {
 		if !slices.Contains(known, id) {
-			return nil, nil, core.BadInputf("--only: there is no planted bug %q; known: %s", id, strings.Join(known, ", "))
+			return nil, nil, commands.BadInputf("--only: there is no planted bug %q; known: %s", id, strings.Join(known, ", "))
 		}
 	}
-	return mutants, slices.DeleteFunc(slices.Clone(mutants), func(m explore.Mutant) bool {
+	return planted, slices.DeleteFunc(slices.Clone(planted), func(m mutants.Mutant) bool {
 		return len(f.only) > 0 && !slices.Contains(f.only, m.ID)
 	}), nil
 }
 
 // huntAll plants the bugs and prints a row with the result of each.
-func huntAll(ctx context.Context, w io.Writer, hunt *explore.Hunt, mutants []explore.Mutant, dir string) ([]*explore.Catch, error) {
+func huntAll(ctx context.Context, w io.Writer, hunt *mutants.Hunt, planted []mutants.Mutant, dir string) ([]*mutants.Catch, error) {
 	id, oracle := len("mutant"), len("expected")
-	for _, m := range mutants {
+	for _, m := range planted {
 		id, oracle = max(id, len(m.ID)), max(oracle, len(m.Oracle))
 	}
 	format := fmt.Sprintf("%%-%ds   %%-%ds   %%-%ds   %%5s   %%6s   %%s\n", id, oracle, oracle)
 	fmt.Fprintf(w, format, "mutant", "expected", "found by", "seeds", "time", "what")
-	catches := make([]*explore.Catch, 0, len(mutants))
-	for c, err := range hunt.Each(ctx, mutants, dir) {
-		switch m := &mutants[len(catches)]; {
+	catches := make([]*mutants.Catch, 0, len(planted))
+	for c, err := range hunt.Each(ctx, planted, dir) {
+		switch m := &planted[len(catches)]; {
 		case ctx.Err() != nil:
-			return catches, core.ExitWith(Interrupted)
-		case errors.Is(err, explore.ErrMutant):
+			return catches, commands.ExitWith(Interrupted)
+		case errors.Is(err, mutants.ErrMutant):
 			// This patch cannot be used, so continue with the next one.
-			c = &explore.Catch{ID: m.ID, About: m.About, Oracle: m.Oracle, Unusable: err.Error()}
+			c = &mutants.Catch{ID: m.ID, About: m.About, Oracle: m.Oracle, Unusable: err.Error()}
 		case err != nil:
-			return catches, core.BadInputf("%w", err)
+			return catches, commands.BadInputf("%w", err)
 		}
 		catches = append(catches, c)
 		by, seeds := "NOT FOUND", c.Seeds
@@ -222,7 +223,7 @@ func huntAll(ctx context.Context, w io.Writer, hunt *explore.Hunt, mutants []exp
 }
 
 // printKept prints commands that use the saved binaries to shrink the failing runs.
-func printKept(w io.Writer, dir string, catches []*explore.Catch) {
+func printKept(w io.Writer, dir string, catches []*mutants.Catch) {
 	fmt.Fprintln(w)
 	for _, c := range catches {
 		if !c.Found {
@@ -239,17 +240,17 @@ func printKept(w io.Writer, dir string, catches []*explore.Catch) {
 
 // others explains why a planted bug was not found. Either the patch that plants the bug is
 // unusable, or only oracles other than the expected one reported violations.
-func others(c *explore.Catch) string {
+func others(c *mutants.Catch) string {
 	switch {
 	case c.Unusable != "":
 		return " (" + c.Unusable + ")"
 	case c.Found || len(c.Fired) == 0:
 		return ""
 	}
-	return " (reported instead by: " + coreexplore.Counts(c.Fired) + ")"
+	return " (reported instead by: " + sweep.Counts(c.Fired) + ")"
 }
 
-func mutantsCode(catches []*explore.Catch) int {
+func mutantsCode(catches []*mutants.Catch) int {
 	for _, c := range catches {
 		if !c.Found {
 			return Violated

@@ -42,8 +42,8 @@ type load struct {
 
 func (l *load) Start() {
 	l.Workload.Start()
-	if die := deadly[l.w.Kernel().Seed()]; die != nil {
-		l.w.Kernel().After(500*time.Millisecond, die)
+	if die := deadly[l.w.Scheduler().Seed()]; die != nil {
+		l.w.Scheduler().After(500*time.Millisecond, die)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // therefore have the same trace.
 type unsteady struct {
 	cluster.Workload
-	kernel *sim.Kernel
+	kernel *sim.Scheduler
 }
 
 func (u *unsteady) Start() {
@@ -34,7 +34,7 @@ func unsteadyProgram() explore.Registry {
 	return explore.Registry{
 		Scenarios: []scenarios.Scenario{steady},
 		Options: cluster.Options{NewWorkload: func(w cluster.World) cluster.Workload {
-			return &unsteady{cluster.NewLogLoad(w), w.Kernel()}
+			return &unsteady{cluster.NewLogLoad(w), w.Scheduler()}
 		}},
 	}
 }

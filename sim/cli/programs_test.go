@@ -9,13 +9,13 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/timeline"
 )
 
 // bank has programs on two machines, and a client that finds a mistake two seconds after the start. If the client is
@@ -42,10 +42,10 @@ func (b *bank) Start() {
 	for range 3 {
 		b.says(customer, timeline.MarkConnection, timeline.ConnectsTo+"web:80")
 	}
-	b.Kernel().After(1100*time.Millisecond, func() {
+	b.Scheduler().After(1100*time.Millisecond, func() {
 		b.says(1, timeline.MarkConnection, "cannot connect to db:5432: connection refused")
 	})
-	b.Kernel().After(2*time.Second, func() {
+	b.Scheduler().After(2*time.Second, func() {
 		if !b.stuck {
 			b.Violate("program", "the balance is -5", "")
 		}

@@ -10,11 +10,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // restless returns a schedule whose cluster never recovers in time.
@@ -57,7 +57,7 @@ func TestShrinkToStandardOutput(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "s.json", restless().JSON())
 	r := run(t, dir, "shrink", "s.json", "--runs", "4", "--workers", "1")
-	if _, err := cluster.ParseSchedule([]byte(r.out)); err != nil || r.code != cli.Passed || !strings.Contains(r.errors, coreexplore.EndedRuns) {
+	if _, err := cluster.ParseSchedule([]byte(r.out)); err != nil || r.code != cli.Passed || !strings.Contains(r.errors, sweep.EndedRuns) {
 		t.Errorf("code %d, %v: %s%s", r.code, err, r.out, r.errors)
 	}
 	r = run(t, dir, "shrink", "s.json", "--runs", "4", "--json")

@@ -9,11 +9,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // Errors that a client can get for a request. If a link is cut or loses a message, the client gets

@@ -9,9 +9,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/replica"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
 )
 
 // chooser plays the operator who chooses one of several replicas that differ.

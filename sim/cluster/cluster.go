@@ -3,16 +3,16 @@ package cluster
 import (
 	"slices"
 
+	"github.com/lockstep-log/lockstep/checker/judge"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // Cluster is one run: engine nodes as the guest of a simulated world, and simulated clients.
@@ -23,7 +23,7 @@ type Cluster struct {
 	topology engine.Topology
 
 	world *world.World
-	k     *sim.Kernel
+	k     *sim.Scheduler
 	found *runs.Findings
 	hosts []*host // the index is the node id - 1
 
@@ -55,7 +55,7 @@ const replicaStride = 100
 
 // withHosts returns a cluster that has nothing but the machines of a world.
 func withHosts(w *world.World, o Options) *Cluster {
-	c := &Cluster{known: &view.Cluster{State: &w.State, OwnMachine: o.NewMachine != nil}, options: o, world: w, k: w.Kernel, found: w.Found}
+	c := &Cluster{known: &view.Cluster{State: &w.State, OwnMachine: o.NewMachine != nil}, options: o, world: w, k: w.Scheduler, found: w.Found}
 	c.Config, c.tracker = c.engineConfig, &tracker{c: c, commands: map[env.GroupID]*commands{}}
 	c.atlas = &atlas{c: c}
 	c.operator = &operator{c: c, target: 1}

@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/checker/judge"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // converge heals the nodes, and reports whether the cluster recovers in time. If the schedule demands

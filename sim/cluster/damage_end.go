@@ -7,9 +7,9 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // repairMargin is how long a replica must have been whole before its damage stops excusing. Reads that have met the

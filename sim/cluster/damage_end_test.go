@@ -6,8 +6,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // TestDamageStopsExcusing damages a real node, and pretends before and after its repair that it fences the replica.

@@ -1,9 +1,9 @@
 // Package cluster runs the production engine on simulated machines, with simulated clients and the faults of a
 // Schedule. The same Schedule always gives exactly the same run.
 //
-// The machines, their faults and the phases of a run are in package internal/sim/world. This package makes the
+// The machines, their faults and the phases of a run are in package sim/world. This package makes the
 // engine's node a guest of that world, and plays its operators. It writes what it learns about the nodes into
-// internal/sim/enginesim/view, which the oracles in internal/sim/enginesim/judge read.
+// sim/cluster/view, which the oracles in checker/judge read.
 //
 // # Reading order
 //
@@ -16,7 +16,7 @@
 //	tracker*.go             follows groups and replicas; groupphase.go names their protocol phases
 //	call.go, watched.go     requests of clients over simulated links, and the answers of nodes
 //	kafka_port.go           the TCP port at which a node serves stock producers
-//	workload.go             the interface of a workload; client_view.go is for those of internal/sim/enginesim/clients
+//	workload.go             the interface of a workload; client_view.go is for those of sim/cluster/clients
 //
 //	fault.go, fault_*.go    the kinds of faults that only the engine has, and whom faults strike
 //	atlas.go, damage.go     how much damage is allowed, and where; lost.go has what a power loss destroys

@@ -6,14 +6,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker/judge"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
 )
 
 // This file has the consumer groups and the transactions of an exercise. Each group commits one offset, and each

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/checker/judge"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
 )
 
 // demands has the values of min.insync.replicas that the operator has sent for a topic, unless they were refused. The

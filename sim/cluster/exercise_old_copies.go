@@ -10,8 +10,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wal"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
 )
 
 // This file has what docs/kafka/recovery.md warns of, an old copy of a directory in a working cluster, and the

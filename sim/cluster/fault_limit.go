@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // beginBatchLimit changes the batch size limit in the configuration of the targets and restarts

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // watchPlaces shows the places of the process's disk operations to the faults that depend on them: those that wait for

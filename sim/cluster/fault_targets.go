@@ -9,10 +9,10 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/ship"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // targets returns the machines that have the role of a fault.

@@ -10,11 +10,11 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // under runs a cluster for seven seconds with the given faults, and expects the run to pass.
@@ -191,7 +191,7 @@ func TestKindsHaveActions(t *testing.T) {
 		switch {
 		case k.Runs == schedule.Whole || k.Runs == schedule.TestsOrWhole: // the runs of programs say what these do
 		case does.Begin == nil:
-			t.Errorf("%s does nothing: add it to internal/sim/world, or to defineFaults", k.Name)
+			t.Errorf("%s does nothing: add it to sim/world, or to defineFaults", k.Name)
 		case (does.End == nil) != (k.Span == schedule.Momentary) && k.Name != GiveUp: // GiveUp plans the end itself
 			t.Errorf("%s: ends %t, but its span is %d", k.Name, does.End != nil, k.Span)
 		}

@@ -2,14 +2,14 @@ package cluster
 
 import (
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
-// This file covers package internal/sim/world for programs that use Options.NewGuests.
+// This file covers package sim/world for programs that use Options.NewGuests.
 
 // Guests is a Workload that also decides what runs on the machines: other programs in place of the engine's
 // nodes. The cluster then has no partitions. Faults that are about the engine are not possible.

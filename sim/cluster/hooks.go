@@ -5,10 +5,10 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // nodes is the guest: on each machine runs a node of the engine.

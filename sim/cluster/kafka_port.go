@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
 )
 
 // kafkaPortNumber is the TCP port at which nodes serve stock producers.

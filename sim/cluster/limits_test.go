@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // constants are the numbers in engine.Config that no schedule changes, each with the reason.
@@ -29,7 +29,7 @@ var constants = map[string]string{
 }
 
 // TestEveryNumberOfAConfigurationVaries checks that schedules can change every number in the configuration of a node.
-// To mend it, add the number to the limits in internal/sim/schedule/limits.go, or to the constants above.
+// To mend it, add the number to the limits in sim/schedule/limits.go, or to the constants above.
 func TestEveryNumberOfAConfigurationVaries(t *testing.T) {
 	numbers := func(s *schedule.Schedule) map[string]string {
 		cfg := newCluster(*s, Options{}).engineConfig(1)

@@ -146,7 +146,7 @@ type adder struct {
 	node    env.NodeID
 }
 
-func (a *adder) Start() { a.w.Kernel().After(50*time.Millisecond, a.add) }
+func (a *adder) Start() { a.w.Scheduler().After(50*time.Millisecond, a.add) }
 func (a *adder) Close() { a.closed = true }
 
 func (a *adder) Pending() int             { return a.pending }
@@ -181,8 +181,8 @@ func (a *adder) add() {
 			reply(64, func() { once(r) })
 		})
 	}, func(error) { once(engine.ProposeResponse{Err: engine.RequestTimedOut}) })
-	a.w.Kernel().After(2*time.Second, func() { once(engine.ProposeResponse{Err: engine.RequestTimedOut}) })
-	a.w.Kernel().After(20*time.Millisecond, a.add)
+	a.w.Scheduler().After(2*time.Second, func() { once(engine.ProposeResponse{Err: engine.RequestTimedOut}) })
+	a.w.Scheduler().After(20*time.Millisecond, a.add)
 }
 
 // Judge checks that each acknowledged number was added exactly once.

@@ -18,9 +18,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // tally counts words. Its encoding can have any length.
@@ -98,7 +98,7 @@ type talker struct {
 	node    env.NodeID
 }
 
-func (a *talker) Start()                   { a.w.Kernel().After(50*time.Millisecond, a.say) }
+func (a *talker) Start()                   { a.w.Scheduler().After(50*time.Millisecond, a.say) }
 func (a *talker) Close()                   { a.closed = true }
 func (a *talker) Pending() int             { return a.pending }
 func (a *talker) Stuck() string            { return "a word" }
@@ -141,8 +141,8 @@ func (a *talker) say() {
 			reply(64, func() { once(r) })
 		})
 	}, func(error) { once(engine.ProposeResponse{Err: engine.RequestTimedOut}) })
-	a.w.Kernel().After(2*time.Second, func() { once(engine.ProposeResponse{Err: engine.RequestTimedOut}) })
-	a.w.Kernel().After(25*time.Millisecond, a.say)
+	a.w.Scheduler().After(2*time.Second, func() { once(engine.ProposeResponse{Err: engine.RequestTimedOut}) })
+	a.w.Scheduler().After(25*time.Millisecond, a.say)
 }
 
 // Judge checks that the state has each acknowledged word, and that it has no word twice.

@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
 )
 
 // beginJoinNode lets machines that are not nodes yet join the cluster. An operator announces each

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
 )
 
 // fetchStates asks for the whole state of the metadata or of consumer groups, again and again until the faults end.

@@ -10,11 +10,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // TestWrongStatusIsFound checks which answers about a partition count as wrong.
@@ -109,7 +109,7 @@ func TestFaultsThatLetNothingSucceed(t *testing.T) {
 // virtual time stands still.
 type endlessLoad struct {
 	Workload
-	k     *sim.Kernel
+	k     *sim.Scheduler
 	delay time.Duration
 }
 
@@ -124,7 +124,7 @@ func (l endlessLoad) again() { l.k.After(l.delay, l.again) }
 // this is the only violation.
 func TestLivelockEndsTheRun(t *testing.T) {
 	for _, delay := range []time.Duration{0, time.Microsecond} {
-		r, err := Run(Defaults(1), Options{NewWorkload: func(w World) Workload { return endlessLoad{NewLogLoad(w), w.Kernel(), delay} }})
+		r, err := Run(Defaults(1), Options{NewWorkload: func(w World) Workload { return endlessLoad{NewLogLoad(w), w.Scheduler(), delay} }})
 		if err != nil {
 			t.Fatal(err)
 		}

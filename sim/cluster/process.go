@@ -6,11 +6,11 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
 	"github.com/lockstep-log/lockstep/sim/eventloop"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // process is one process of a node. A crash destroys everything in its fields.

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/judge"
 	"github.com/lockstep-log/lockstep/diskmodel"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/judge"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // These are limits in virtual time. A schedule cannot change them.

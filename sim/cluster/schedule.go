@@ -1,8 +1,8 @@
 package cluster
 
 import (
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // The names in this file let a program write and run a schedule with one import, as the manual does.

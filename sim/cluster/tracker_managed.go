@@ -9,9 +9,9 @@ import (
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/view"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/view"
 )
 
 // metadataTopic is used as the topic name of the metadata group, which has no topic.

@@ -9,8 +9,8 @@ import (
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
 )
 
 // watchedNode passes requests of clients to a node. It also reports the node's answers to the

@@ -7,10 +7,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // Workload controls the simulated clients of a run. Options.NewWorkload creates it.
@@ -71,8 +71,8 @@ type Counter interface {
 // World gives a Workload access to the simulated cluster and to its clients.
 type World struct{ c *Cluster }
 
-// Kernel returns the kernel, for virtual time, timers and random numbers.
-func (w World) Kernel() *sim.Kernel { return w.c.k }
+// Scheduler returns the scheduler, for virtual time, timers and random numbers.
+func (w World) Scheduler() *sim.Scheduler { return w.c.k }
 
 // Spec returns the workload settings of the schedule.
 func (w World) Spec() schedule.WorkloadSpec { return w.c.Schedule.Workload }

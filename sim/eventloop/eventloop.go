@@ -2,10 +2,10 @@
 //
 // A node of the engine runs on an event loop. On a real machine that loop is
 // adapter/osenv.Loop, which has a goroutine of its own. In a simulation it is the
-// Loop of this package, which runs in the events of a sim.Kernel. Both sim/cluster
+// Loop of this package, which runs in the events of a sim.Scheduler. Both sim/cluster
 // and the tests of the engine use it.
 //
-//	loop := eventloop.New(kernel)
+//	loop := eventloop.New(scheduler)
 //	ports := env.Env{Clock: loop, Disk: disk.Mount(loop.Do), Network: net.Attach(node, loop.Do)}
 //	loop.Do(func() { node = engine.Start(ports, config, events) })
 //	...
@@ -20,10 +20,10 @@ import (
 )
 
 // Loop is the event loop of one process. It implements env.Clock: its monotonic clock and its wall
-// clock both show the kernel's virtual time.
+// clock both show the scheduler's virtual time.
 //
 // A turn runs a callback, then the functions that the callback has posted, then the functions that
-// those have posted, and so on (but see Gather). The whole turn is one event of the kernel, so no
+// those have posted, and so on (but see Gather). The whole turn is one event of the scheduler, so no
 // virtual time passes within it.
 //
 // The exported fields must not be changed after the first turn has begun.
@@ -43,7 +43,7 @@ type Loop struct {
 	// Panicked is nil, the panic is not recovered.
 	Panicked func(value any)
 
-	kernel    *sim.Kernel
+	scheduler *sim.Scheduler
 	due       []*Timer
 	posted    []func()
 	waiting   []func() // callbacks that arrived while the loop was paused
@@ -57,8 +57,8 @@ type Loop struct {
 }
 
 // New returns the loop of a new process.
-func New(k *sim.Kernel) *Loop {
-	l := &Loop{kernel: k}
+func New(k *sim.Scheduler) *Loop {
+	l := &Loop{scheduler: k}
 	l.endGather, l.runGather = l.endGathering, l.runGathered
 	return l
 }
@@ -91,7 +91,7 @@ func (l *Loop) turn(f func()) {
 		l.runPosted()
 	} else if len(l.posted) > 0 && !l.gathering {
 		l.gathering = true
-		l.kernel.After(l.Gather, l.endGather)
+		l.scheduler.After(l.Gather, l.endGather)
 	}
 }
 
@@ -167,11 +167,11 @@ func (l *Loop) End() {
 // Alive reports whether End has not been called.
 func (l *Loop) Alive() bool { return !l.ended }
 
-// Until runs events of the kernel until the function `cond` returns true, and then returns true. If
+// Until runs events of the scheduler until the function `cond` returns true, and then returns true. If
 // no events are left before that, it returns false.
 func (l *Loop) Until(cond func() bool) bool {
 	for !cond() {
-		if !l.kernel.Step() {
+		if !l.scheduler.Step() {
 			return false
 		}
 	}
@@ -179,20 +179,20 @@ func (l *Loop) Until(cond func() bool) bool {
 }
 
 // Monotonic implements env.Clock.
-func (l *Loop) Monotonic() time.Duration { return time.Duration(l.kernel.Now()) }
+func (l *Loop) Monotonic() time.Duration { return time.Duration(l.scheduler.Now()) }
 
 // Wall implements env.Clock.
-func (l *Loop) Wall() int64 { return l.kernel.Now() }
+func (l *Loop) Wall() int64 { return l.scheduler.Now() }
 
 // Post implements env.Clock. If nothing runs on the loop, for example because a test calls the engine
-// directly, f runs after the current event of the kernel.
+// directly, f runs after the current event of the scheduler.
 func (l *Loop) Post(f func()) {
 	switch {
 	case l.ended:
 	case l.running:
 		l.posted = append(l.posted, f)
 	default:
-		l.kernel.After(0, func() { l.Do(f) })
+		l.scheduler.After(0, func() { l.Do(f) })
 	}
 }
 
@@ -202,7 +202,7 @@ func (l *Loop) AfterFunc(d time.Duration, f func()) env.Timer {
 	if d <= 0 && l.TimersFirst && l.running {
 		l.due = append(l.due, t)
 	} else {
-		t.Event = l.kernel.After(d, func() { l.Do(t.Expire) })
+		t.Event = l.scheduler.After(d, func() { l.Do(t.Expire) })
 	}
 	return t
 }
@@ -210,7 +210,7 @@ func (l *Loop) AfterFunc(d time.Duration, f func()) env.Timer {
 // Timer is a function that AfterFunc has planned on a simulated clock. It implements env.Timer.
 type Timer struct {
 	Func  func()
-	Event sim.Timer // the kernel event that leads to the call of Expire
+	Event sim.Timer // the scheduler event that leads to the call of Expire
 
 	over bool // Func has run, or the timer was stopped
 }

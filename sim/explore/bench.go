@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/processes"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // Reference is a scenario whose cost is compared between versions of the program. It must therefore
@@ -48,7 +48,7 @@ type Measurement struct {
 	OKPct          float64 `json:"okPct"` // percentage of the operations that succeeded
 	PeakBytes      int64   `json:"peakBytes"`
 	// Hashes is a digest of the trace hashes of all runs. An optimization must not change it.
-	Hashes core.Hash `json:"hashes"`
+	Hashes sweep.Hash `json:"hashes"`
 }
 
 // Measure runs seeds 1 to n of a reference workload, after a first run that is not
@@ -67,14 +67,14 @@ func (r *Registry) Measure(ctx context.Context, ref Reference, n int) (*Measurem
 	var simulated, alone time.Duration
 	for seed := uint64(0); seed < uint64(n) && (seed == 0 || ctx.Err() == nil); seed++ {
 		schedule := ref.Scenario.Schedule(seed + 1)
-		core.CollectBetweenRuns()
+		sweep.CollectBetweenRuns()
 		start := processes.ProcessorTime()
 		out, err := registry.Run(schedule, Recording{})
 		if err != nil {
 			return nil, fmt.Errorf("%s, seed %d: %w", ref.Name, seed+1, err)
 		}
 		simulated += processes.ProcessorTime() - start
-		core.CollectBetweenRuns()
+		sweep.CollectBetweenRuns()
 		start = processes.ProcessorTime()
 		if _, err := runBareRaft(&schedule); err != nil {
 			return nil, fmt.Errorf("%s: the Raft library alone: %w", ref.Name, err)
@@ -88,7 +88,7 @@ func (r *Registry) Measure(ctx context.Context, ref Reference, n int) (*Measurem
 		virtual += out.VirtualNs
 		wall += out.WallNs
 		succeeded, sent = succeeded+out.Ops.OK, sent+out.Ops.Total()
-		m.Hashes += core.Hash(core.MixJob(Job{Scenario: ref.Name, Seed: seed + 1}, out.Hash))
+		m.Hashes += sweep.Hash(sweep.MixJob(Job{Scenario: ref.Name, Seed: seed + 1}, out.Hash))
 	}
 	slices.Sort(walls)
 	m.Seeds = len(walls)

@@ -2,7 +2,7 @@
 // same as commands.
 //
 // A Registry says what can run. The tools themselves work for any guest of the simulator, and are in
-// internal/sim/tools/explore, whose documentation has their promises and limits. This package adds what they need to
+// sim/tools/sweep, whose documentation has their promises and limits. This package adds what they need to
 // know about the engine:
 //
 //   - registry.go: its runs, words, oracles and probes.

@@ -4,18 +4,18 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // edits returns the changes that make a cluster, its load and the engine's settings smaller.
-func edits() core.Edits {
-	return core.Edits{Machines: topologyEdits(), Load: loadEdits(), Settings: engineEdits()}
+func edits() sweep.Edits {
+	return sweep.Edits{Machines: topologyEdits(), Load: loadEdits(), Settings: engineEdits()}
 }
 
 // topologyEdits returns changes to a schedule that make the cluster smaller.
-func topologyEdits() []core.Edit {
-	list := []core.Edit{
+func topologyEdits() []sweep.Edit {
+	list := []sweep.Edit{
 		func(s *schedule.Schedule) { partitions(s, 1) },
 		func(s *schedule.Schedule) { partitions(s, s.Partitions/2) },
 		func(s *schedule.Schedule) { partitions(s, s.Partitions-1) },
@@ -32,7 +32,7 @@ func topologyEdits() []core.Edit {
 	return append(list,
 		func(s *schedule.Schedule) { nodes(s, s.Nodes-1, s.Nodes-1) },
 		func(s *schedule.Schedule) { nodes(s, s.Nodes, 3) },
-		func(s *schedule.Schedule) { core.Lower(&s.MinISR, s.Replication/2+1) },
+		func(s *schedule.Schedule) { sweep.Lower(&s.MinISR, s.Replication/2+1) },
 		unmanaged,
 		func(s *schedule.Schedule) { joiners(s, 0) },
 		func(s *schedule.Schedule) { joiners(s, 1) },
@@ -42,7 +42,7 @@ func topologyEdits() []core.Edit {
 // joiners removes all machines that may join the cluster, except the first n. If a fault strikes a
 // removed machine, it is changed to strike one of the remaining ones.
 func joiners(s *schedule.Schedule, n int) {
-	core.Lower(&s.Joiners, n)
+	sweep.Lower(&s.Joiners, n)
 	aimAtNodes(s, s.Nodes+s.Joiners)
 }
 
@@ -58,14 +58,14 @@ func unmanaged(s *schedule.Schedule) {
 // partitions removes all replicated partitions except the first n.
 func partitions(s *schedule.Schedule, n int) {
 	before := s.Partitions
-	core.Lower(&s.Partitions, max(n, 1))
+	sweep.Lower(&s.Partitions, max(n, 1))
 	renumberGroups(s, s.Partitions, before-s.Partitions)
 }
 
 // unreplicated removes all unreplicated partitions except the first n.
 func unreplicated(s *schedule.Schedule, n int) {
 	before := s.Unreplicated
-	core.Lower(&s.Unreplicated, max(n, 0))
+	sweep.Lower(&s.Unreplicated, max(n, 0))
 	renumberGroups(s, s.Partitions+s.Unreplicated, before-s.Unreplicated)
 }
 
@@ -87,8 +87,8 @@ func renumberGroups(s *schedule.Schedule, kept, count int) {
 // nodes removes all nodes except the first n, and lowers the replication factor. If a fault strikes
 // a removed node, it is changed to strike one of the remaining nodes.
 func nodes(s *schedule.Schedule, n, replication int) {
-	core.Lower(&s.Nodes, max(n, 1))
-	core.Lower(&s.Replication, min(max(replication, 1), s.Nodes))
+	sweep.Lower(&s.Nodes, max(n, 1))
+	sweep.Lower(&s.Replication, min(max(replication, 1), s.Nodes))
 	if s.MinISR > s.Replication {
 		s.MinISR = s.Replication/2 + 1
 	}
@@ -104,31 +104,31 @@ func aimAtNodes(s *schedule.Schedule, n int) {
 		}
 		slices.Sort(f.Nodes)
 		f.Nodes = slices.Compact(f.Nodes)
-		core.Lower(&f.Count, s.Nodes)
+		sweep.Lower(&f.Count, s.Nodes)
 	}
 }
 
 // loadEdits returns changes to a schedule that make the clients' operations fewer and simpler.
-func loadEdits() []core.Edit {
-	load := func(f func(w *schedule.WorkloadSpec)) core.Edit {
+func loadEdits() []sweep.Edit {
+	load := func(f func(w *schedule.WorkloadSpec)) sweep.Edit {
 		return func(s *schedule.Schedule) { f(&s.Workload) }
 	}
-	return []core.Edit{
+	return []sweep.Edit{
 		load(func(w *schedule.WorkloadSpec) { w.FetchesPerMinute, w.ListsPerMinute = 0, 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.FetchesPerMinute = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.ListsPerMinute = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.ProducesPerMinute = 0 }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.Clients, 1) }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.Clients, 2) }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.Clients, max(w.Clients/2, 1)) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.Clients, 1) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.Clients, 2) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.Clients, max(w.Clients/2, 1)) }),
 		load(func(w *schedule.WorkloadSpec) { w.ProducesPerMinute /= 4 }),
 		load(func(w *schedule.WorkloadSpec) { w.ProducesPerMinute /= 2 }),
 		load(func(w *schedule.WorkloadSpec) { w.FetchesPerMinute /= 4 }),
 		load(func(w *schedule.WorkloadSpec) { w.FetchesPerMinute /= 2 }),
 		load(func(w *schedule.WorkloadSpec) { w.ListsPerMinute /= 2 }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.ValueBytes, 16) }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.ValueBytes, max(w.ValueBytes/2, 16)) }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.MaxRecords, 1) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.ValueBytes, 16) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.ValueBytes, max(w.ValueBytes/2, 16)) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.MaxRecords, 1) }),
 		load(func(w *schedule.WorkloadSpec) { w.LinearizablePPM = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.RetryUnknown = false }),
 		load(func(w *schedule.WorkloadSpec) { w.DeletesPerMinute = 0 }),
@@ -143,27 +143,27 @@ func loadEdits() []core.Edit {
 		load(func(w *schedule.WorkloadSpec) { w.MaxBurst = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.LargePPM, w.LargeBytes = 0, 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.Producers, w.InFlight = 0, 0 }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.Producers, 1) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.Producers, 1) }),
 		load(func(w *schedule.WorkloadSpec) { w.InFlight = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.CleanupPolicy, w.Keys, w.TombstonePPM = "", 0, 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.TombstonePPM = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.FollowerReads = false }),
 		load(func(w *schedule.WorkloadSpec) { w.KafkaClients = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.StockProducers = 0 }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.StockProducers, 1) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.StockProducers, 1) }),
 		load(func(w *schedule.WorkloadSpec) { w.ConsumerGroups, w.GroupMembers, w.ConsumerProtocolGroups = 0, 0, 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.ConsumerProtocolGroups = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.TransactionalIDs, w.TransactionTimeoutNs, w.FreshIDs = 0, 0, false }),
 		load(func(w *schedule.WorkloadSpec) { w.FreshIDs = false }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.TransactionalIDs, 1) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.TransactionalIDs, 1) }),
 		load(func(w *schedule.WorkloadSpec) { w.TransactionTimeoutNs = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.GroupActsPerMinute = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.GroupTimeoutNs = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.AdminRequestsPerMinute = 0 }),
 		load(func(w *schedule.WorkloadSpec) { w.AdminRequestsPerMinute /= 2 }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.ConsumerGroups, 1) }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.GroupMembers, 2) }),
-		load(func(w *schedule.WorkloadSpec) { core.Lower(&w.GroupMembers, 1) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.ConsumerGroups, 1) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.GroupMembers, 2) }),
+		load(func(w *schedule.WorkloadSpec) { sweep.Lower(&w.GroupMembers, 1) }),
 		load(func(w *schedule.WorkloadSpec) {
 			usual := schedule.Defaults(0).Workload
 			w.FetchBytes, w.AttemptTimeoutNs, w.DeadlineNs = usual.FetchBytes, usual.AttemptTimeoutNs, usual.DeadlineNs
@@ -172,9 +172,9 @@ func loadEdits() []core.Edit {
 }
 
 // engineEdits returns changes that each replace a single setting of the engine by its default.
-func engineEdits() []core.Edit {
+func engineEdits() []sweep.Edit {
 	usual := reflect.ValueOf(schedule.Defaults(0).Engine)
-	list := make([]core.Edit, usual.NumField())
+	list := make([]sweep.Edit, usual.NumField())
 	for i := range list {
 		list[i] = func(s *schedule.Schedule) { reflect.ValueOf(&s.Engine).Elem().Field(i).Set(usual.Field(i)) }
 	}

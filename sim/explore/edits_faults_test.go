@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // faulty returns a schedule with a single fault.

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // reduced returns the smallest schedule that the reducer finds. No schedule is run: the function
@@ -17,7 +17,7 @@ import (
 func reduced(t *testing.T, s cluster.Schedule, width int, fails func(*cluster.Schedule) bool) (cluster.Schedule, int) {
 	t.Helper()
 	runs := 0
-	best := core.Reduce(s, edits(), width, func(string) {}, func(candidates []cluster.Schedule) ([]bool, bool) {
+	best := sweep.Reduce(s, edits(), width, func(string) {}, func(candidates []cluster.Schedule) ([]bool, bool) {
 		out := make([]bool, len(candidates))
 		for i := range candidates {
 			if err := candidates[i].Validate(); err != nil {
@@ -126,7 +126,7 @@ func TestReduceKeepsWhatIsNeeded(t *testing.T) {
 
 func TestReduceKeepsTheMachinesOfATest(t *testing.T) {
 	s := mixedSchedule(t, 4)
-	best := core.Reduce(s, core.Edits{}, 1, func(string) {}, func([]cluster.Schedule) ([]bool, bool) { return []bool{true}, true })
+	best := sweep.Reduce(s, sweep.Edits{}, 1, func(string) {}, func([]cluster.Schedule) ([]bool, bool) { return []bool{true}, true })
 	if best.Nodes != s.Nodes || best.Workload != s.Workload || len(best.Faults) != 0 {
 		t.Errorf("%s", best.JSON())
 	}
@@ -154,7 +154,7 @@ func TestFaultsStrikeRemainingNodes(t *testing.T) {
 		{Kind: cluster.Crash, Nodes: []uint64{4}},
 		{Kind: cluster.Partition, Role: schedule.RoleLeader, Group: 4, Count: 5},
 	}
-	small := core.Edited(s, func(s *cluster.Schedule) { nodes(s, 3, 3); partitions(s, 2) })
+	small := sweep.Edited(s, func(s *cluster.Schedule) { nodes(s, 3, 3); partitions(s, 2) })
 	if err := small.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestFaultsStrikeRemainingGroups(t *testing.T) {
 	for name, test := range map[string]struct {
 		managed      bool
 		unreplicated int
-		edit         core.Edit
+		edit         sweep.Edit
 		want         []uint64 // groups of the faults, which selected the groups 0 to 5 before
 	}{
 		"metadata group":            {true, 0, func(s *cluster.Schedule) { partitions(s, 2) }, []uint64{0, 1, 2, 0, 0, 3}},
@@ -188,7 +188,7 @@ func TestFaultsStrikeRemainingGroups(t *testing.T) {
 		for group := range uint64(6) {
 			s.Faults = append(s.Faults, cluster.Fault{Kind: cluster.Pause, Role: schedule.RoleLeader, Group: group})
 		}
-		small := core.Edited(s, test.edit)
+		small := sweep.Edited(s, test.edit)
 		if err := small.Validate(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}

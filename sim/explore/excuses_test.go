@@ -2,6 +2,7 @@ package explore
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -13,17 +14,19 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/excuse"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/excuse"
-	_ "github.com/lockstep-log/lockstep/internal/sim/programs/whole" // has an oracle and excuses, too
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
+	_ "github.com/lockstep-log/lockstep/sim/programs/binaries" // has an oracle and excuses, too
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
+
+var update = flag.Bool("update", false, "write docs/reference/oracles.md")
 
 // simulatorSource returns the code of each package that may have oracles, without tests and comments.
 func simulatorSource(t *testing.T) map[string]string {
 	t.Helper()
 	code, comment := map[string]string{}, regexp.MustCompile(`(?m)^\s*//.*$`)
-	for _, root := range []string{"../../checker", "../../internal", "../../sim"} {
+	for _, root := range []string{"../../checker", "../../sim"} {
 		err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 				return err
@@ -78,8 +81,8 @@ func TestOraclesHaveOnlyDeclaredExcuses(t *testing.T) {
 // violation just outside it is reported.
 func TestImportantExcusesHaveBorderTests(t *testing.T) {
 	var tests []byte
-	for _, dir := range []string{"enginesim/judge", "programs"} {
-		code, err := os.ReadFile("../../internal/sim/" + dir + "/excuse_borders_test.go")
+	for _, dir := range []string{"checker/judge", "sim/programs/rules"} {
+		code, err := os.ReadFile("../../" + dir + "/excuse_borders_test.go")
 		if err != nil {
 			t.Fatal(err)
 		}

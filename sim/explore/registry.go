@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/enginestory"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/cluster/enginestory"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // Registry describes what a simulator binary can run. A program can use it to run its own
@@ -27,22 +27,22 @@ type Registry struct {
 
 type (
 	// Job identifies a run by its scenario and its seed.
-	Job = core.Job
+	Job = sweep.Job
 	// Recording names the files for the trace and the history of a run.
-	Recording = core.Recording
+	Recording = sweep.Recording
 	// Outcome is the result of a run.
-	Outcome = core.Outcome
+	Outcome = sweep.Outcome
 )
 
 // Standard returns the registry of cmd/sim.
 func Standard() Registry { return Registry{Scenarios: scenarios.All()} }
 
-var declaredProbes = core.DeclareProbes(probes.All()...)
+var declaredProbes = sweep.DeclareProbes(probes.All()...)
 
 // Tools returns the registry in the form that the tools take for any guest. It adds the engine's words, oracles and
 // probes, and the ways to make its schedules smaller. The result also replays, records and explains runs.
-func (r *Registry) Tools() *core.Registry {
-	return &core.Registry{
+func (r *Registry) Tools() *sweep.Registry {
+	return &sweep.Registry{
 		Scenarios:      r.Scenarios,
 		Unlisted:       scenarios.References(),
 		Guest:          r.Options.Run,

@@ -6,15 +6,15 @@ import (
 	"reflect"
 	"strings"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // goTest returns a Go test file that contains a schedule, runs it and fails if there is
 // a violation. The test uses the workload and the state machine of cmd/sim, not those of
 // the registry. If the schedule records its violation, as a shrunk one does, the test calls Verify.
-func (r *Registry) goTest(test core.GoTest) ([]byte, error) {
+func (r *Registry) goTest(test sweep.GoTest) ([]byte, error) {
 	name := test.Found.Schedule.Scenario
 	if strings.Contains(name, "`") {
 		return nil, fmt.Errorf("the scenario's name %q contains a back-quote, so it cannot be written into a Go file", name)
@@ -37,14 +37,14 @@ func (r *Registry) Verify(ctx context.Context, saved cluster.Schedule) (answer s
 	if _, err := r.Tools().Lookup(saved.Scenario); err != nil && saved.Failure.Oracle == saved.Scenario {
 		return "", fmt.Errorf("the check that has failed is missing: %w", err)
 	}
-	verify := core.Verify{Registry: r.Tools()}
+	verify := sweep.Verify{Registry: r.Tools()}
 	v, err := verify.Run(ctx, saved)
 	switch {
 	case err != nil:
 		return "", err
-	case v.Answer == core.StillFails:
+	case v.Answer == sweep.StillFails:
 		return "", fmt.Errorf("%v\nThis schedule fails:\n%s", v, v.Fresh.JSON())
-	case v.Answer != core.Passes:
+	case v.Answer != sweep.Passes:
 		return "", fmt.Errorf("%v", v)
 	}
 	return v.String(), nil
@@ -81,4 +81,3 @@ const (
 	r, err := scenarios.Run(scenario, s, cluster.Options{})`
 	runWithoutScenario = `r, err := cluster.Run(s, cluster.Options{})`
 )
-

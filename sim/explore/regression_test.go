@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // TestRegressionCompiles vets and runs generated tests as if they were in scenarios/ledger, a folder without Go files.
@@ -33,8 +33,8 @@ func TestRegressionCompiles(t *testing.T) {
 			s.DurationNs /= 30
 			s.Failure.Oracle = "isr-accuracy"
 		}
-		found := &Shrunk{Schedule: s, Signature: explore.Signature{Oracle: "isr-accuracy", Message: "node # reports # in sync"}}
-		b, err := registry.goTest(explore.GoTest{Package: explore.RegressionPackage, Found: found})
+		found := &Shrunk{Schedule: s, Signature: sweep.Signature{Oracle: "isr-accuracy", Message: "node # reports # in sync"}}
+		b, err := registry.goTest(sweep.GoTest{Package: sweep.RegressionPackage, Found: found})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,13 +67,13 @@ func TestRegressionCompiles(t *testing.T) {
 func TestRegressionRefusesBadNames(t *testing.T) {
 	registry := Standard()
 	for _, pkg := range []string{"", "a-b", "func", "_", "a b"} {
-		if b, err := registry.goTest(explore.GoTest{Package: pkg, Found: &Shrunk{}}); err == nil {
+		if b, err := registry.goTest(sweep.GoTest{Package: pkg, Found: &Shrunk{}}); err == nil {
 			t.Errorf("package %q: %s", pkg, b)
 		}
 	}
 	s := cluster.Defaults(1)
 	s.Scenario = "`"
-	if _, err := registry.goTest(explore.GoTest{Package: "a", Found: &Shrunk{Schedule: s}}); err == nil {
+	if _, err := registry.goTest(sweep.GoTest{Package: "a", Found: &Shrunk{Schedule: s}}); err == nil {
 		t.Error("a back-quote went into the file")
 	}
 }

@@ -6,34 +6,34 @@ import (
 	"os/exec"
 	"time"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 type (
 	// Pool runs jobs in worker processes, several at a time.
-	Pool = core.Pool
+	Pool = sweep.Pool
 	// Report is the result of a Sweep.
-	Report = core.Report
+	Report = sweep.Report
 	// Shrunk is the result of a Shrink.
-	Shrunk = core.Shrunk
+	Shrunk = sweep.Shrunk
 )
 
 // WorkerCommand is the argument with which SelfCommand starts this binary. The binary must then call Registry.Worker.
-const WorkerCommand = core.WorkerCommand
+const WorkerCommand = sweep.WorkerCommand
 
 // SelfCommand is the usual Pool.Command: it starts this binary as a worker.
-func SelfCommand() (*exec.Cmd, error) { return core.SelfCommand() }
+func SelfCommand() (*exec.Cmd, error) { return sweep.SelfCommand() }
 
 // DefaultBudget is a Pool.Budget that is enough for a slow and busy machine.
-func DefaultBudget() core.Budget { return core.DefaultBudget() }
+func DefaultBudget() sweep.Budget { return sweep.DefaultBudget() }
 
 // Sweep runs one or several scenarios, each with a range of seeds.
 type Sweep struct {
 	Registry  *Registry
 	Scenarios []string
-	From, To  uint64     // first and last seed
-	Shard     core.Shard // the part of the seeds that is run
+	From, To  uint64      // first and last seed
+	Shard     sweep.Shard // the part of the seeds that is run
 	Pool      Pool
 	// Time is the duration after which the sweep starts no new runs; 0 means no limit. Runs that
 	// have already started are completed, and at least one seed is always run. The report covers
@@ -69,7 +69,7 @@ type Sweep struct {
 // Run runs all seeds. If ctx ends first, the report covers the runs that have ended, and the sweep
 // can be resumed.
 func (s *Sweep) Run(ctx context.Context) (*Report, error) {
-	sweep := core.Sweep{
+	sweep := sweep.Sweep{
 		Registry: cmp.Or(s.Registry, &Registry{}).Tools(), Scenarios: s.Scenarios, From: s.From, To: s.To, Shard: s.Shard,
 		Pool: s.Pool, Time: s.Time, ReportPath: s.ReportPath, SaveEvery: s.SaveEvery, Resume: s.Resume,
 		Artefacts: s.Artefacts, Keep: s.Keep, Audit: s.Audit, MaxFailures: s.MaxFailures, Command: s.Command, Progress: s.Progress,
@@ -91,12 +91,12 @@ type Shrink struct {
 	Time   time.Duration // real time after which the search ends; 0 means no limit
 	Runs   int           // number of runs after which the search ends; 0 means no limit
 	// Progress is called after each round of runs.
-	Progress func(core.ShrinkProgress)
+	Progress func(sweep.ShrinkProgress)
 }
 
 // Run searches for the smallest schedule that fails in the same way as the given one. If ctx ends, the
 // result is the smallest one that was found by then.
 func (s *Shrink) Run(ctx context.Context, schedule cluster.Schedule) (*Shrunk, error) {
-	shrink := core.Shrink{Pool: s.Pool, Oracle: s.Oracle, Time: s.Time, Runs: s.Runs, Progress: s.Progress, Edits: edits()}
+	shrink := sweep.Shrink{Pool: s.Pool, Oracle: s.Oracle, Time: s.Time, Runs: s.Runs, Progress: s.Progress, Edits: edits()}
 	return shrink.Run(ctx, schedule)
 }

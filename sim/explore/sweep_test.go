@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/probes"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
+	"github.com/lockstep-log/lockstep/sim/world"
 	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	explore.SelfArgs = []string{asWorker}
+	sweep.SelfArgs = []string{asWorker}
 	simulated.Main(m)
 }
 
@@ -75,7 +75,7 @@ func TestReferenceWorkloadsAreLookedUp(t *testing.T) {
 }
 
 func TestAHangHasOneName(t *testing.T) {
-	if explore.Hang != world.OracleHang {
-		t.Errorf("the tools say %q, and the oracle is %q", explore.Hang, world.OracleHang)
+	if sweep.Hang != world.OracleHang {
+		t.Errorf("the tools say %q, and the oracle is %q", sweep.Hang, world.OracleHang)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	engineclient "github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // requestBytes is the simulated size of a request. An answer has the same size plus that of its
@@ -52,7 +52,7 @@ func (c *client[S, Q]) ask(q Q, must bool, then func()) {
 	l.pending++
 	one := &call[S, Q]{
 		client: c, request: q, partition: l.service.Partition(q, len(l.parts)), read: l.service.ReadOnly(q), untilAnswered: must,
-		began: l.stamp, beganNs: l.w.Kernel().Now(), deadline: l.w.Kernel().Now() + l.spec.DeadlineNs, done: then,
+		began: l.stamp, beganNs: l.w.Scheduler().Now(), deadline: l.w.Scheduler().Now() + l.spec.DeadlineNs, done: then,
 	}
 	l.calls = append(l.calls, one)
 	one.attemptNext()
@@ -78,7 +78,7 @@ func (o *call[S, Q]) attemptNext() {
 		}
 	}
 	silence := engine.ProposeResponse{Err: engine.RequestTimedOut, Unknown: true}
-	l.w.Kernel().After(time.Duration(l.spec.AttemptTimeoutNs), func() { heard(silence) })
+	l.w.Scheduler().After(time.Duration(l.spec.AttemptTimeoutNs), func() { heard(silence) })
 	sent = l.w.CallFor(fmt.Sprint(o.request), c.id, o.node, requestBytes, func(n *engine.Node, reply func(int, func())) {
 		l.service.Serve(n, l.parts[o.partition].Group, o.request, func(r engine.ProposeResponse) {
 			r.Result.Data = bytes.Clone(r.Result.Data) // simulated machines must not share memory
@@ -137,10 +137,10 @@ func (o *call[S, Q]) handleAnswer(r engine.ProposeResponse) {
 	switch {
 	case r.Unknown && !o.read:
 		o.end(checker.Unknown)
-	case l.w.Kernel().Now() > o.deadline && !o.untilAnswered:
+	case l.w.Scheduler().Now() > o.deadline && !o.untilAnswered:
 		o.end(checker.Failed)
 	default:
-		l.w.Kernel().After(pause, o.attemptNext)
+		l.w.Scheduler().After(pause, o.attemptNext)
 	}
 }
 
@@ -149,7 +149,7 @@ func (o *call[S, Q]) end(outcome checker.Outcome) {
 	l := o.client.load
 	l.stamp++
 	l.pending--
-	o.outcome, o.ended, o.endedNs = outcome, l.stamp, l.w.Kernel().Now()
-	l.w.Kernel().Record(sim.KindClient, uint64(o.client.id), uint64(o.began), uint64(outcome), o.answer.Data)
+	o.outcome, o.ended, o.endedNs = outcome, l.stamp, l.w.Scheduler().Now()
+	l.w.Scheduler().Record(sim.KindClient, uint64(o.client.id), uint64(o.began), uint64(outcome), o.answer.Data)
 	o.done()
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/internal/sim/enginesim/clients"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/cluster/clients"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // Load returns a function that makes a workload of requests to the service s. Use it as
@@ -51,7 +51,7 @@ type client[S comparable, Q any] struct {
 }
 
 func newLoad[S comparable, Q any](w cluster.World, s Service[S, Q]) *load[S, Q] {
-	l := &load[S, Q]{w: w, service: s, spec: w.Spec(), draw: w.Kernel().Rand("requests", 0)}
+	l := &load[S, Q]{w: w, service: s, spec: w.Spec(), draw: w.Scheduler().Rand("requests", 0)}
 	for _, p := range w.Topology().Partitions {
 		if !p.Unreplicated {
 			l.parts = append(l.parts, p)
@@ -67,7 +67,7 @@ func newLoad[S comparable, Q any](w cluster.World, s Service[S, Q]) *load[S, Q] 
 
 func (l *load[S, Q]) newClient(id int) *client[S, Q] {
 	return &client[S, Q]{
-		load: l, id: id, nextNode: id, draw: l.w.Kernel().Rand("client", uint64(id)), leaders: make([]env.NodeID, len(l.parts)),
+		load: l, id: id, nextNode: id, draw: l.w.Scheduler().Rand("client", uint64(id)), leaders: make([]env.NodeID, len(l.parts)),
 	}
 }
 

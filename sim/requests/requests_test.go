@@ -13,10 +13,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/requests"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // counter is a replicated state machine whose state is a sum. A command adds a number and returns

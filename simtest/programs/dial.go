@@ -84,7 +84,7 @@ func (m *Machine) dialTCP(ctx context.Context, n networkName, to netip.AddrPort)
 	if owner, exists := m.owner(to.Addr()); exists {
 		c.tcp = m.w.sim.Net.DialAt(m.addr, netmodel.Endpoint{Addr: owner, Port: to.Port()}, netmodel.IP(to.Addr().String()), done)
 	} else {
-		defer m.w.sim.Kernel.After(noRouteAfter, func() { done(syscall.EHOSTUNREACH) }).Stop()
+		defer m.w.sim.Scheduler.After(noRouteAfter, func() { done(syscall.EHOSTUNREACH) }).Stop()
 	}
 	defer context.AfterFunc(ctx, func() {
 		m.w.mu.Lock()

@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // The numbers of the events that this package adds to the trace.
@@ -16,9 +16,9 @@ const (
 )
 
 // difference says where a repeated run has left its recording, and why it may have. The run stands still at this event.
-func (w *World) difference(d *explore.Divergence) string {
+func (w *World) difference(d *sweep.Divergence) string {
 	var b strings.Builder
-	text, line := explore.DifferenceOfPrograms(d, w.rules.Names(), w.said)
+	text, line := sweep.DifferenceOfPrograms(d, w.rules.Names(), w.said)
 	b.WriteString(text)
 	for _, use := range w.real.used {
 		fmt.Fprintf(&b, "\nA likely cause: %s.", use)

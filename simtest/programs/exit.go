@@ -7,8 +7,8 @@ import (
 	"slices"
 	"syscall"
 
-	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/programs/rules"
 )
 
 // signalled carries out a call of os.Exit or of package signal, within this process alone.

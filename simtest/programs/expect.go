@@ -3,10 +3,10 @@ package programs
 import (
 	"bytes"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/programs/expected"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 // device connects a process with the checks of the run, for package simtest/expect. It does what expected.Device does

@@ -3,8 +3,8 @@ package programs
 import (
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 // Simulated reports whether the test runs in a binary that can simulate programs. Otherwise it builds one and runs the

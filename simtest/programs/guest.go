@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
-	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/programs/rules"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // guest runs the programs of a World on the simulated machines. It implements world.Guest.
@@ -21,7 +21,7 @@ type guest struct{ *World }
 func (w *World) newGuest(s *world.World) world.Guest {
 	w.sim, w.reported, w.garbage = s, map[string]bool{}, bubble.NewGarbage()
 	w.said, w.real.seen, w.real.logs = map[netmodel.Addr]string{}, map[string]bool{}, map[string]string{}
-	w.slow = &slowPlaces{seed: s.Kernel.Seed()}
+	w.slow = &slowPlaces{seed: s.Scheduler.Seed()}
 	w.applyRules()
 	w.asserted.Begin()
 	w.cleanups.before = w.cleanups.Count()

@@ -72,7 +72,7 @@ func (l *listener) Accept() (net.Conn, error) {
 // pause lets a little time pass. Otherwise a server that repeats a failed Accept at once would never see the end of the fault.
 func (l *listener) pause() {
 	over := false
-	l.p.w.sim.Kernel.After(time.Millisecond, func() {
+	l.p.w.sim.Scheduler.After(time.Millisecond, func() {
 		over = true
 		l.wake()
 	})

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
 	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/programs/rules"
 )
 
 // slowPlaces lets other goroutines overtake one that is about to lock a mutex or to use an atomic value. Otherwise a
@@ -161,7 +161,7 @@ const (
 func (w *World) delays(place string, locking bool, lasts time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s, p, now := w.slow, w.running, time.Duration(w.sim.Kernel.Now())
+	s, p, now := w.slow, w.running, time.Duration(w.sim.Scheduler.Now())
 	if p.delayed[place] > now+delayAhead {
 		return false
 	}

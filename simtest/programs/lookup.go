@@ -7,9 +7,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // These are the defaults of resolv.conf(5).
@@ -54,7 +54,7 @@ func (m *Machine) awaitResolver(ctx context.Context, host string) error {
 func (m *Machine) sleep(ctx context.Context, d time.Duration) {
 	w := m.newWaiter()
 	over := false
-	timer := m.w.sim.Kernel.After(d, func() {
+	timer := m.w.sim.Scheduler.After(d, func() {
 		over = true
 		w.wake()
 	})

@@ -7,9 +7,9 @@ import (
 
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
-	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim/programs/rules"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 // Machine is a machine, as its program sees it.

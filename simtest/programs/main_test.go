@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 func TestMain(m *testing.M) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/files"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 

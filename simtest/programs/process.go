@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
-	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/programs/rules"
 )
 
 // process is one process of a machine. It runs when one of its timers is due, or when something has happened that its
@@ -55,7 +55,7 @@ func (p *process) wake(f func()) {
 	p.woken = append(p.woken, f)
 	if !p.planned {
 		p.planned = true
-		p.w.sim.Kernel.After(0, p.soon)
+		p.w.sim.Scheduler.After(0, p.soon)
 	}
 }
 
@@ -119,7 +119,7 @@ func (p *process) end(err error) {
 	ended := p.ended
 	p.returned = !errors.Is(err, errPanic)
 	p.ended = func(error) {} // a panic may let the program return
-	p.w.sim.Kernel.After(0, func() {
+	p.w.sim.Scheduler.After(0, func() {
 		if !p.dead {
 			ended(err)
 		}

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"testing/cryptotest"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // Run simulates ordinary Go programs on several machines. For each seed, it calls prepare, which adds machines,
@@ -61,10 +61,10 @@ func simulate(c harness.Call, prepare func(*World)) {
 	defer stop()
 	w.cleanups.prepared = w.cleanups.TakeAfter(before)
 	defer w.cleanUpUnused()
-	c.Simulate(harness.ProgramsTool(&explore.Registry{
+	c.Simulate(harness.ProgramsTool(&sweep.Registry{
 		Scenarios: []runs.Scenario{{Name: "faults", About: "programs on machines that fail", Schedule: w.schedule}},
 		Guest: world.FuncWith((*schedule.Kind).ForTests, func(s *world.World) world.Guest {
-			cryptotest.SetGlobalRandom(t, s.Kernel.Seed())
+			cryptotest.SetGlobalRandom(t, s.Scheduler.Seed())
 			return w.newGuest(s)
 		}),
 		Alone:      true,

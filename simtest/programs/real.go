@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
-	"github.com/lockstep-log/lockstep/internal/sim/timeline"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/internal/stack"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/programs/expected"
+	"github.com/lockstep-log/lockstep/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 // AllowReal lets programs use the real network and write to real files, which otherwise fails the run. Each argument is
@@ -53,7 +53,7 @@ func (r *reality) allowsPath(path string) bool {
 // loggers are the beginnings of the names of functions that may write to any file. The trace of a run is written by its
 // kernel.
 var loggers = []string{
-	"log.", "log/slog.", "testing.(*common)", "testing/internal/", "github.com/lockstep-log/lockstep/sim.(*Kernel)",
+	"log.", "log/slog.", "testing.(*common)", "testing/internal/", "github.com/lockstep-log/lockstep/sim.(*Scheduler)",
 	"go.uber.org/zap", "github.com/sirupsen/logrus", "github.com/rs/zerolog", "github.com/hashicorp/go-hclog",
 	"k8s.io/klog", "github.com/golang/glog", "github.com/go-kit/log", "gopkg.in/natefinch/lumberjack",
 }
@@ -156,7 +156,7 @@ func (w *World) changesFile(path string) error {
 // explanation.
 func (w *World) writes(f *os.File, b []byte) error {
 	if f == os.Stdout || f == os.Stderr {
-		if len(b) > 0 && !calledBy("github.com/lockstep-log/lockstep/sim.(*Kernel)") {
+		if len(b) > 0 && !calledBy("github.com/lockstep-log/lockstep/sim.(*Scheduler)") {
 			p := w.current()
 			w.mu.Lock()
 			defer w.mu.Unlock()

@@ -3,9 +3,9 @@ package programs
 import (
 	"time"
 
-	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/programs/rules"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 )
 
 // UsualFaults returns the kinds of faults that happen unless World.Faults chooses others. A correct program survives

@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	rules "github.com/lockstep-log/lockstep/internal/sim/programs"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/expected"
-	"github.com/lockstep-log/lockstep/internal/sim/runs"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
-	"github.com/lockstep-log/lockstep/internal/sim/world"
 	"github.com/lockstep-log/lockstep/netmodel"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/programs/expected"
+	"github.com/lockstep-log/lockstep/sim/programs/rules"
+	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // World has the machines of one simulated run. The function that is passed to Run prepares it.
@@ -126,13 +126,13 @@ func (w *World) Duration(d time.Duration) { w.lasts = d }
 
 // Seed returns the seed of the run. Like Now, it is for programs and checks: there is no run yet while the world is
 // prepared.
-func (w *World) Seed() uint64 { return w.sim.Kernel.Seed() }
+func (w *World) Seed() uint64 { return w.sim.Scheduler.Seed() }
 
 // Now returns the true time, also in checks. The clocks of machines that may fail differ from it.
 func (w *World) Now() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return world.Epoch.Add(time.Duration(w.sim.Kernel.Now()))
+	return world.Epoch.Add(time.Duration(w.sim.Scheduler.Now()))
 }
 
 // Errorf reports a failure, and the run goes on.

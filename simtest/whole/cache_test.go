@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+	"github.com/lockstep-log/lockstep/sim/programs/binaries"
 	"github.com/lockstep-log/lockstep/simtest/whole"
 )
 
@@ -23,7 +23,7 @@ func TestElsewhere(t *testing.T) {
 
 func TestAChangeInAnotherModuleIsNoticed(t *testing.T) {
 	shorttest.Skip(t)
-	if err := core.Supported(); err != nil {
+	if err := binaries.Supported(); err != nil {
 		t.Skip(err)
 	}
 	dir := t.TempDir()

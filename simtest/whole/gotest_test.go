@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+	"github.com/lockstep-log/lockstep/sim/programs/binaries"
 	"github.com/lockstep-log/lockstep/simtest/whole"
 )
 
@@ -49,7 +49,7 @@ func TestKept(t *testing.T) {
 
 // TestRunVerifiesTheSavedFailures uses a cluster whose seeds have no faults, and a saved run that misses the bug.
 func TestRunVerifiesTheSavedFailures(t *testing.T) {
-	if err := core.Supported(); err != nil {
+	if err := binaries.Supported(); err != nil {
 		t.Skip(err)
 	}
 	run := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKept$", "-test.short")
@@ -61,7 +61,7 @@ func TestRunVerifiesTheSavedFailures(t *testing.T) {
 }
 
 func TestShrinkWritesATestThatFails(t *testing.T) {
-	if err := core.Supported(); err != nil {
+	if err := binaries.Supported(); err != nil {
 		t.Skip(err)
 	}
 	if testing.Short() {

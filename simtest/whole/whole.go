@@ -8,12 +8,12 @@ import (
 	"flag"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
-	_ "github.com/lockstep-log/lockstep/internal/sim/programs/image/sources" // for the key image
-	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/programs/binaries"
+	"github.com/lockstep-log/lockstep/sim/programs/clusterfile"
+	_ "github.com/lockstep-log/lockstep/sim/programs/image/sources" // for the key image
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // Run builds the programs of a cluster file, and runs them with ten seeds, or three with -short. If one fails, Run
@@ -63,10 +63,10 @@ func simulate(t *testing.T, file string, s *schedule.Schedule, verify bool) {
 	}
 	c.Schedule = s
 	c.Verify = verify
-	if err := whole.Supported(); err != nil {
+	if err := binaries.Supported(); err != nil {
 		t.Skip(err)
 	}
-	if flag.Arg(0) == explore.WorkerCommand {
+	if flag.Arg(0) == sweep.WorkerCommand {
 		r, err := clusterfile.Inherited()
 		if r == nil {
 			t.Fatalf("this worker has got no cluster from its test: %v", err)

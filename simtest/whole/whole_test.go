@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	core "github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+	"github.com/lockstep-log/lockstep/sim/programs/binaries"
 	"github.com/lockstep-log/lockstep/simtest/whole"
 )
 
@@ -21,7 +21,7 @@ func TestWrongAddress(t *testing.T) {
 }
 
 func TestAFailureIsExplained(t *testing.T) {
-	if err := core.Supported(); err != nil {
+	if err := binaries.Supported(); err != nil {
 		t.Skip(err)
 	}
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestWrongAddress$")

@@ -16,19 +16,19 @@ var repository = os.DirFS("../..")
 
 func TestStepsOfAChange(t *testing.T) {
 	for file, want := range map[string]string{
-		"README.md":                             "",
-		"docs/reference/performance.md":         "",
-		"docs/kafka/clients.md":                 "clients",
-		"sim/cluster/cluster.go":                "",
-		"sim/cluster/cluster_test.go":           "",
-		"go.mod":                                "tidy program-test whole race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
-		"deploy/package/postinst":               "deploy",
-		"deploy/monitoring/alerts.yaml":         "monitoring",
-		"deploy/packaged":                       "",
-		"test/rivals/page_test.go":              "performance",
-		"engine/kafka/fetch.go":                 "clients upgrades",
-		"engine/kafka/fetch_test.go":            "",
-		"internal/sim/programs/bubble/patch.go": "program-test whole examples newest-go",
+		"README.md":                     "",
+		"docs/reference/performance.md": "",
+		"docs/kafka/clients.md":         "clients",
+		"sim/cluster/cluster.go":        "",
+		"sim/cluster/cluster_test.go":   "",
+		"go.mod":                        "tidy program-test whole race clients performance monitoring examples own-programs programs newest-go upgrades arm64",
+		"deploy/package/postinst":       "deploy",
+		"deploy/monitoring/alerts.yaml": "monitoring",
+		"deploy/packaged":               "",
+		"test/rivals/page_test.go":      "performance",
+		"engine/kafka/fetch.go":         "clients upgrades",
+		"engine/kafka/fetch_test.go":    "",
+		"sim/programs/bubble/patch.go":  "program-test whole examples newest-go",
 	} {
 		var got []string
 		for _, s := range steps {

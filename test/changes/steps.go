@@ -19,10 +19,10 @@ type step struct {
 
 // belowPrograms is the code on which the simulation of users' programs rests. The engine is no part of it.
 var belowPrograms = []string{
-	"checker/", "diskmodel/", "engine/env/*.go", "files/", "input/", "netmodel/", "sim/*.go", "sim/eventloop/", "simtest/expect/", "test/simulated/",
-	"internal/processes/", "internal/shell/", "internal/shorttest/", "internal/stack/", "internal/version/",
-	"internal/sim/driver/", "internal/sim/excuse/", "internal/sim/kernel/", "internal/sim/known/", "internal/sim/models/", "internal/sim/protocols/",
-	"internal/sim/runs/", "internal/sim/schedule/", "internal/sim/steps/", "internal/sim/timeline/", "internal/sim/tools/", "internal/sim/world/",
+	"checker/*.go", "checker/excuse/", "checker/models/", "diskmodel/", "engine/env/*.go", "files/", "netmodel/",
+	"internal/input/", "internal/processes/", "internal/shell/", "internal/shorttest/", "internal/stack/",
+	"internal/version/", "sim/*.go", "sim/eventloop/", "sim/known/", "sim/linux/", "sim/protocols/", "sim/runs/",
+	"sim/schedule/", "sim/steps/", "sim/timeline/", "sim/tools/", "sim/world/", "simtest/expect/", "test/simulated/",
 }
 
 // steps lists what is most likely to break each step, and not all that it depends on, which is nearly everything.
@@ -36,20 +36,20 @@ var steps = []step{
 	{
 		name: "program-test", // a test checks that these patterns match all that its packages import
 		own: []string{
-			"examples/journal/", "examples/register/", "internal/sim/programs/", "simtest/programs/", "simtest/whole/", "test/internal/faults/", "go.mod",
+			"examples/journal/", "examples/register/", "sim/programs/", "simtest/programs/", "simtest/whole/", "test/internal/faults/", "go.mod",
 		},
 		code: belowPrograms,
 	},
 	{
 		name: "whole",
 		own:  []string{"examples/bbolt/", "go.mod"},
-		code: slices.Concat(belowPrograms, []string{"internal/sim/programs/", "simtest/workloads/", "cmd/sim/", "sim/cli/", "sim/explore/"}),
+		code: slices.Concat(belowPrograms, []string{"sim/programs/", "simtest/workloads/", "cmd/sim/", "sim/cli/", "sim/explore/"}),
 	},
 	{
 		name: "race",
 		own: []string{
-			"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/", "go.mod",
-			"*.go", "input/waiting/", "internal/embedded/", "internal/live/", "internal/memory/", "test/lockstep/",
+			"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/*.go", "go.mod",
+			"*.go", "internal/input/waiting/", "internal/embedded/", "internal/live/", "internal/memory/", "test/lockstep/",
 		},
 	},
 	{
@@ -67,7 +67,7 @@ var steps = []step{
 		own: []string{
 			"test/deploy/", "deploy/*.sh", "deploy/compose/", "deploy/container/", "deploy/kubernetes/", "deploy/package/", "deploy/sweep/", "deploy/systemd/",
 			"docs/kafka/listeners.md", "cmd/adapter/await_config.go",
-			"scripts/release.sh", "internal/sim/programs/workloads/binaries.go", "internal/sim/programs/workloads/compile/",
+			"scripts/release.sh", "sim/programs/workloads/binaries.go", "sim/programs/workloads/compile/",
 		},
 	},
 	{
@@ -78,17 +78,17 @@ var steps = []step{
 	{
 		name: "examples",
 		own:  []string{"examples/hashicorpraft/", "examples/journal/", "examples/register/", "go.mod"},
-		code: []string{"simtest/programs/", "internal/sim/tools/harness/", "internal/sim/programs/*.go", "internal/sim/programs/bubble/", "internal/sim/programs/buildcache/", "internal/sim/world/"},
+		code: []string{"simtest/programs/", "sim/tools/harness/", "sim/programs/rules/", "sim/programs/bubble/", "sim/programs/buildcache/", "sim/world/"},
 	},
 	{
 		name: "any-program",
 		own:  []string{"examples/shop/", "docs/simulate/tutorial-postgres.md", "test/tutorial/", "simtest/workloads/", "docs/simulate/checks.md"},
-		code: []string{"internal/sim/kernel/", "internal/sim/driver/ptrace/"},
+		code: []string{"sim/linux/*.go", "sim/linux/driver/ptrace/"},
 	},
 	{
 		name: "suites",
 		own:  []string{"examples/compose/", "docs/simulate/compose.md", "test/tutorial/compose_test.go"},
-		code: []string{"internal/sim/programs/testreport/", "internal/sim/programs/whole/suite*.go"},
+		code: []string{"sim/programs/testreport/", "sim/programs/binaries/suite*.go"},
 	},
 	{
 		name: "linux",
@@ -113,13 +113,13 @@ var steps = []step{
 		name: "programs",
 		own:  []string{"files/", "simtest/expect/", "test/expect/", "go.mod"},
 		code: []string{
-			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "internal/sim/programs/expected/", "internal/sim/tools/explore/probes.go",
+			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "sim/programs/expected/", "sim/tools/sweep/probes.go",
 		},
 	},
 	{
 		name: "newest-go",
-		own:  []string{"internal/sim/programs/bubble/", "internal/sim/driver/native/", "internal/sim/driver/overlay/", "go.mod"},
-		code: []string{"internal/sim/tools/harness/build*.go"},
+		own:  []string{"sim/programs/bubble/", "sim/linux/driver/native/", "sim/linux/driver/overlay/", "go.mod"},
+		code: []string{"sim/tools/harness/build*.go"},
 	},
 	{
 		name: "upgrades",
@@ -137,8 +137,8 @@ var steps = []step{
 	},
 	{
 		name: "page",
-		own:  []string{"internal/sim/tools/page/", "adapter/console*", "internal/browser/"},
-		code: []string{"adapter/overview.go", "adapter/problems.go", "internal/sim/tools/story/"},
+		own:  []string{"sim/tools/page/", "adapter/console*", "internal/browser/"},
+		code: []string{"adapter/overview.go", "adapter/problems.go", "sim/tools/story/"},
 	},
 }
 

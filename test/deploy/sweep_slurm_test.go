@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // startSlurm starts a Slurm cluster of one machine on loopback. The commands of Slurm use it until the
@@ -123,7 +123,7 @@ func TestSweepOfProgramsInSlurm(t *testing.T) {
 	go func() {
 		killed <- livetest.Eventually(func() bool {
 			text, _ := os.ReadFile(filepath.Join(reports, "shard-1.json")) // without it, parsing fails
-			report, err := coreexplore.ParseReport(text)
+			report, err := sweep.ParseReport(text)
 			return err == nil && report.Seeds > 0 && exec.Command("scancel", "--full", "--signal", "KILL", "1_1").Run() == nil
 		})
 	}()

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	coreexplore "github.com/lockstep-log/lockstep/internal/sim/tools/explore"
 	"github.com/lockstep-log/lockstep/sim/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // buildFlawed builds the simulator in which the seeds that end in 0 or 5 fail.
@@ -43,7 +43,7 @@ func readReport(t *testing.T, file string) *explore.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := coreexplore.ParseReport(text)
+	report, err := sweep.ParseReport(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func equalsOneSweep(t *testing.T, program, seeds, merged string, args ...string)
 		t.Errorf("the merged report has the verdict %+v, one sweep has %+v", got.Result, want.Result)
 	}
 	t.Logf("%s, hashes %v", got.RunsText(), got.Hashes)
-	if !slices.EqualFunc(got.Failures, want.Failures, func(a, b coreexplore.Failure) bool { return a.Job == b.Job && a.Message == b.Message }) {
+	if !slices.EqualFunc(got.Failures, want.Failures, func(a, b sweep.Failure) bool { return a.Job == b.Job && a.Message == b.Message }) {
 		t.Errorf("the merged report has the failures %+v, one sweep has %+v", got.Failures, want.Failures)
 	}
 }

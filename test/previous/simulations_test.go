@@ -16,8 +16,8 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
 // simulator is the path of today's sim.

@@ -16,8 +16,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/lockstep-log/lockstep/internal/sim/known"
-	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/sim/known"
+	"github.com/lockstep-log/lockstep/sim/programs/clusterfile"
 )
 
 // home is the folder of the systems, as seen from the root of the repository.

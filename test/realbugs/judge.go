@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockstep-log/lockstep/internal/sim/known"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/known"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // judgeCommand makes this program judge one run. That needs a process of its own, because a run may hang.
@@ -27,7 +27,7 @@ type question struct {
 }
 
 // answer runs the schedule of a question, and writes its outcome.
-func answer(r *explore.Registry, in io.Reader, out io.Writer) error {
+func answer(r *sweep.Registry, in io.Reader, out io.Writer) error {
 	var q question
 	if err := json.NewDecoder(in).Decode(&q); err != nil {
 		return err
@@ -37,7 +37,7 @@ func answer(r *explore.Registry, in io.Reader, out io.Writer) error {
 		return err
 	}
 	r.Known = q.Known
-	outcome, err := r.Run(s, explore.Recording{})
+	outcome, err := r.Run(s, sweep.Recording{})
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (r *release) shows(ctx context.Context, s schedule.Schedule, b *bug) (bool,
 	c := exec.CommandContext(ctx, self, judgeCommand)
 	c.Env, c.Stdin = append(os.Environ(), r.WorkerEnv...), bytes.NewReader(input)
 	text, err := output(c)
-	var o explore.Outcome
+	var o sweep.Outcome
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &o)
 	}
@@ -88,7 +88,7 @@ func (r *release) read(path string) (schedule.Schedule, error) {
 }
 
 // isBug reports whether a violation is one of the bugs that the pool of its run knows.
-func isBug(v explore.Violation) bool { return v.Known != "" }
+func isBug(v sweep.Violation) bool { return v.Known != "" }
 
 // patternsOf returns the patterns of some bugs.
 func patternsOf(bugs []*bug) (all known.List) {
@@ -98,7 +98,7 @@ func patternsOf(bugs []*bug) (all known.List) {
 	return all
 }
 
-func summary(v *explore.Violation) string { return firstLine(v.Oracle + ": " + v.Message) }
+func summary(v *sweep.Violation) string { return firstLine(v.Oracle + ": " + v.Message) }
 
 func firstLine(text string) string {
 	line, _, _ := strings.Cut(text, "\n")

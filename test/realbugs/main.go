@@ -27,8 +27,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 const usage = `usage: go run ./test/realbugs [COMMAND] [SYSTEM | SYSTEM/BUG]... [FLAGS]
@@ -61,7 +61,7 @@ type bench struct {
 func (b *bench) budgetFor(s *system) time.Duration { return cmp.Or(b.budget, s.benchmark().budget) }
 
 func main() {
-	if len(os.Args) == 2 && (os.Args[1] == explore.WorkerCommand || os.Args[1] == judgeCommand) {
+	if len(os.Args) == 2 && (os.Args[1] == sweep.WorkerCommand || os.Args[1] == judgeCommand) {
 		if err := serve(os.Args[1]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(2)

@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestMain(m *testing.M) {
-	if last := os.Args[len(os.Args)-1]; last == explore.WorkerCommand || last == judgeCommand {
+	if last := os.Args[len(os.Args)-1]; last == sweep.WorkerCommand || last == judgeCommand {
 		main()
 		return
 	}

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // measure is the command of that name. It saves each result at once, so that an interruption loses little.
@@ -109,9 +109,9 @@ func (b *bench) shrink(ctx context.Context, r *release, one *bug) error {
 		return err
 	}
 	run = r.Trimmed(run)
-	shrink := explore.Shrink{Pool: r.pool(one), Runs: b.shrinkRuns, Edits: r.Edits, Choose: isBug}
+	shrink := sweep.Shrink{Pool: r.pool(one), Runs: b.shrinkRuns, Edits: r.Edits, Choose: isBug}
 	small, err := shrink.Run(ctx, run)
-	if errors.Is(err, explore.ErrPasses) {
+	if errors.Is(err, sweep.ErrPasses) {
 		return fmt.Errorf("%w; measure it again", err)
 	}
 	if err != nil || ctx.Err() != nil {
@@ -154,7 +154,7 @@ func (b *bug) saveWith(run schedule.Schedule, r *result) error {
 	if err := os.MkdirAll(filepath.Dir(b.schedulePath()), 0o755); err != nil {
 		return err
 	}
-	if err := explore.WriteBytes(b.schedulePath(), run.JSON()); err != nil {
+	if err := sweep.WriteBytes(b.schedulePath(), run.JSON()); err != nil {
 		return err
 	}
 	return b.save(r)

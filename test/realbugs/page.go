@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/story"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 const (
@@ -27,7 +27,7 @@ func (m benchmark) writePage() error {
 	if err != nil {
 		return err
 	}
-	return explore.WriteBytes(m.page, []byte(fresh))
+	return sweep.WriteBytes(m.page, []byte(fresh))
 }
 
 // pages returns the page as it is, and as it should be.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/clusterfile"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/programs/clusterfile"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // copiesHome is as deep in the repository as home, so that the relative paths in a copy of go.mod stay right.
@@ -22,7 +22,7 @@ const copiesHome = "out/realbugs"
 
 // release is a system whose programs have been built.
 type release struct {
-	*explore.Registry
+	*sweep.Registry
 	name  string // such as "etcd v3.5.4"
 	close func()
 
@@ -47,10 +47,10 @@ func (b *bench) open(ctx context.Context, s *system, version string) (r *release
 }
 
 // pool has one worker, for which some bugs are known failures. Its limit of real time is generous, because results must not depend on the load of the machine.
-func (r *release) pool(bugs ...*bug) explore.Pool {
+func (r *release) pool(bugs ...*bug) sweep.Pool {
 	knowing := *r.Registry
 	knowing.Known = patternsOf(bugs)
-	return explore.Pool{Command: knowing.SelfCommand, Workers: 1, Budget: explore.Budget{Wall: 10 * time.Minute, MemoryBytes: explore.DefaultBudget().MemoryBytes}}
+	return sweep.Pool{Command: knowing.SelfCommand, Workers: 1, Budget: sweep.Budget{Wall: 10 * time.Minute, MemoryBytes: sweep.DefaultBudget().MemoryBytes}}
 }
 
 var clientBuild = regexp.MustCompile(`(build:\s*["']?)\./client\b`)

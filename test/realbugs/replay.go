@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/story"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/story"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // replay is the command of that name.
@@ -73,10 +73,10 @@ func (b *bench) replayOne(ctx context.Context, r *release, path string, one *bug
 	}
 	took := short(childrenTime()-before) + ", " + story.Count(v.Neighbours, "neighbour")
 	switch {
-	case v.Answer == explore.StillFails:
+	case v.Answer == sweep.StillFails:
 		fmt.Fprintf(b.out, "%s: after %s: %s\n", path, took, summary(v.Violation))
 		if b.update && (v.Neighbours > 0 || !saved.Failure.Recorded()) {
-			return explore.WriteBytes(path, v.Fresh.JSON())
+			return sweep.WriteBytes(path, v.Fresh.JSON())
 		}
 		return nil
 	case b.update:
@@ -91,11 +91,11 @@ const leastNeighbours = 20
 
 // verify searches as sim verify does, until a run shows the bug or the budget of processor time is used up. A budget
 // of 0 means a minute, but at least leastNeighbours. Other failures do not count, because these releases have many bugs.
-func (r *release) verify(ctx context.Context, saved schedule.Schedule, one *bug, budget time.Duration) (*explore.Verified, error) {
+func (r *release) verify(ctx context.Context, saved schedule.Schedule, one *bug, budget time.Duration) (*sweep.Verified, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	pool := r.pool(one)
-	v := explore.Verify{Registry: r.Registry, Pool: pool, Runs: math.MaxInt, Choose: isBug}
+	v := sweep.Verify{Registry: r.Registry, Pool: pool, Runs: math.MaxInt, Choose: isBug}
 	if !saved.Failure.Recorded() { // it is older than today's clients, so keeping their seeds would only repeat one wrong load
 		v.Registry = new(*r.Registry)
 		v.Registry.OwnProcesses = false

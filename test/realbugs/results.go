@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // benchmark is a set of systems that have a page and a score together.
@@ -142,5 +142,5 @@ func (b *bug) save(r *result) error {
 	if err != nil {
 		return err
 	}
-	return explore.WriteBytes(b.system.path("results.json"), append(text, '\n'))
+	return sweep.WriteBytes(b.system.path("results.json"), append(text, '\n'))
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // effort is what a sweep has cost until it found a bug, or until it gave up.
@@ -41,8 +41,8 @@ func short(d time.Duration) string {
 	}
 }
 
-// sweep is the state of a search in one release.
-type sweep struct {
+// seedSweep is the state of a search in one release.
+type seedSweep struct {
 	*release
 	left   []*bug // not found yet
 	first  uint64
@@ -54,7 +54,7 @@ type sweep struct {
 // search runs one seed after the other, until it has found all bugs or has used its budget. It calls done once for
 // each bug, with the schedule if it was found. The time to repeat such a run does not count.
 func (b *bench) search(ctx context.Context, r *release, bugs []*bug, first uint64, budget time.Duration, done func(*bug, effort, *schedule.Schedule) error) error {
-	s := &sweep{release: r, left: slices.Clone(bugs), first: first, others: map[string][]uint64{}}
+	s := &seedSweep{release: r, left: slices.Clone(bugs), first: first, others: map[string][]uint64{}}
 	defer s.printOthers(b)
 	for shown := time.Now(); len(s.left) > 0 && s.used < budget; {
 		suspect, err := s.stretch(ctx, budget-s.used)
@@ -77,18 +77,18 @@ func (b *bench) search(ctx context.Context, r *release, bugs []*bug, first uint6
 	return nil
 }
 
-func (s *sweep) effort(found bool) effort {
+func (s *seedSweep) effort(found bool) effort {
 	return effort{s.first, s.seeds, s.used.Milliseconds(), found}
 }
 
 // stretch runs seeds for some seconds, or until a run shows one of the bugs. Then it ends the worker, because
 // only then does the system tell how much time the worker and its programs have used.
-func (s *sweep) stretch(ctx context.Context, most time.Duration) (suspect bool, err error) {
+func (s *seedSweep) stretch(ctx context.Context, most time.Duration) (suspect bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	more, end, next := make(chan bool, 1), time.Now().Add(min(most, 10*time.Second)), s.first+s.seeds
-	jobs := func(yield func(explore.Job) bool) {
-		for seed := next; yield(explore.Job{Scenario: schedule.WholeScenario, Seed: seed}); seed++ {
+	jobs := func(yield func(sweep.Job) bool) {
+		for seed := next; yield(sweep.Job{Scenario: schedule.WholeScenario, Seed: seed}); seed++ {
 			select {
 			case <-ctx.Done():
 				return
@@ -100,11 +100,11 @@ func (s *sweep) stretch(ctx context.Context, most time.Duration) (suspect bool, 
 		}
 	}
 	before := childrenTime()
-	err = explore.Each(ctx, new(s.pool(s.left...)), jobs, func(job explore.Job, o *explore.Outcome) bool {
+	err = sweep.Each(ctx, new(s.pool(s.left...)), jobs, func(job sweep.Job, o *sweep.Outcome) bool {
 		s.seeds++
 		suspect = len(o.Known) > 0
 		if !suspect && len(o.Violations) > 0 {
-			what := firstLine(explore.SignatureOf(o.Violations[0]).String())
+			what := firstLine(sweep.SignatureOf(o.Violations[0]).String())
 			s.others[what] = append(s.others[what], job.Seed)
 		}
 		more <- !suspect && time.Now().Before(end)
@@ -115,7 +115,7 @@ func (s *sweep) stretch(ctx context.Context, most time.Duration) (suspect bool, 
 }
 
 // judge repeats the last seed for each bug, and calls done for those that it shows.
-func (s *sweep) judge(ctx context.Context, done func(*bug, effort, *schedule.Schedule) error) error {
+func (s *seedSweep) judge(ctx context.Context, done func(*bug, effort, *schedule.Schedule) error) error {
 	seed := s.first + s.seeds - 1
 	run := s.Scenarios[0].Schedule(seed)
 	var left []*bug
@@ -138,7 +138,7 @@ func (s *sweep) judge(ctx context.Context, done func(*bug, effort, *schedule.Sch
 	return nil
 }
 
-func (s *sweep) printOthers(b *bench) {
+func (s *seedSweep) printOthers(b *bench) {
 	if len(s.others) > 0 {
 		fmt.Fprintf(b.log, "%s: other failures, which sim explain %s --all --seed N explains:\n", s.name, s.File)
 	}

@@ -18,36 +18,36 @@ const module = "github.com/lockstep-log/lockstep"
 
 // floors is the policy for imports. A package may only import packages of lower floors. "x/..."
 // stands for all packages below x, and "." for the root package. A line "a !> b" forbids an import that the floors would allow.
-// Test files may import any package. engine_free_test.go keeps all of internal/sim but enginesim free of the engine.
+// Test files may import any package. engine_free_test.go keeps most of the simulator free of the engine.
 const floors = `
 	0: engine/internal/crc
-	1: internal/sim/models/dice engine/env engine/internal/ordered engine/machine engine/record engine/varints files input input/decimal internal/archivelinks internal/backup internal/browser internal/sim/driver/host internal/sim/driver/overlay internal/drops internal/durable internal/freeport internal/shorttest test/internal/ignored internal/sim/excuse internal/sim/protocols internal/sim/programs/buildcache internal/sim/programs/testreport internal/sim/programs/workloads internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
-	2: adapter/internal/dropping simtest/workloads/transactions internal/sim/programs/workloads/pack internal/sim/programs/image internal/sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/clocks engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/internal/panics netmodel diskmodel checker input/flags input/waiting adapter/secure
-	3: simtest/workloads/kafka simtest/workloads/mysql simtest/workloads/postgres simtest/workloads/redis internal/sim/models/span internal/sim/programs/image/sources internal/sim/enginesim/judge/logmodel internal/sim/schedule internal/sim/timeline engine/wal engine/metadata engine/internal/peers engine/internal/transactions
-	4: internal/sim/models/delivery internal/sim/models/isolation internal/sim/kernel buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups internal/sim/runs
-	5: internal/sim/known internal/sim/driver/ptrace internal/sim/driver/native internal/sim/enginesim/judge/accessmodel engine/replica internal/sim/tools/story internal/sim/world
-	6: engine internal/sim/steps internal/sim/programs internal/sim/programs/expected internal/sim/tools/page internal/sim/tools/perfetto
-	7: internal/sim/enginesim/enginestory internal/sim/tools/explore engine/client engine/kafka internal/sim/enginesim/judge/groupmodel internal/sim/enginesim/view internal/sim/enginesim/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
-	8: internal/sim/enginesim/rehearsal internal/sim/programs/whole internal/sim/tools/cli adapter/rpc adapter/kafka internal/sim/enginesim/clients
-	9: internal/sim/programs/clusterfile internal/sim/programs/compose internal/sim/tools/harness adapter internal/sim/enginesim/judge
+	1: checker/models/dice engine/env engine/internal/ordered engine/machine engine/record engine/varints files internal/input internal/input/decimal internal/archivelinks internal/backup internal/browser sim/linux/driver/host sim/linux/driver/overlay internal/drops internal/durable internal/freeport internal/shorttest test/internal/ignored checker/excuse sim/protocols sim/programs/buildcache sim/programs/testreport sim/programs/workloads internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api
+	2: adapter/internal/dropping simtest/workloads/transactions sim/programs/workloads/pack sim/programs/image sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/clocks engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/internal/panics netmodel diskmodel checker internal/input/flags internal/input/waiting adapter/secure
+	3: simtest/workloads/kafka simtest/workloads/mysql simtest/workloads/postgres simtest/workloads/redis checker/models/span sim/programs/image/sources checker/models/logmodel sim/schedule sim/timeline engine/wal engine/metadata engine/internal/peers engine/internal/transactions
+	4: checker/models/delivery checker/models/isolation sim/linux internal/buildinfo engine/ship engine/memstate engine/direct engine/control engine/groups sim/runs
+	5: sim/known sim/linux/driver/ptrace sim/linux/driver/native checker/models/accessmodel engine/replica sim/tools/story sim/world
+	6: engine sim/steps sim/programs/rules sim/programs/expected sim/tools/page sim/tools/perfetto
+	7: sim/cluster/enginestory sim/tools/sweep engine/client engine/kafka checker/models/groupmodel sim/cluster/view sim/cluster/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
+	8: checker/judge/rehearsal sim/programs/binaries sim/tools/commands adapter/rpc adapter/kafka sim/cluster/clients
+	9: sim/programs/clusterfile sim/programs/compose sim/tools/harness adapter checker/judge
 	10: simtest/whole simtest/programs internal/embedded sim/cluster
 	11: . sim/requests
 	12: internal/live scenarios
 	13: adapter/bench
-	14: sim/explore
+	14: sim/explore sim/mutants
 	15: sim/cli
 	16: simtest
-	17: internal/sim/programs/workloads/compile cmd/... examples/... files/... test/...
+	17: sim/programs/workloads/compile cmd/... examples/... files/... test/...
 
 	# The engine never learns that a simulator exists, nor does the real world.
-	engine/...  !> sim/... netmodel diskmodel checker scenarios
-	adapter/... !> sim/... netmodel diskmodel scenarios
-	cmd/adapter !> sim/... netmodel diskmodel scenarios
-	.           !> sim/... netmodel diskmodel scenarios
-	internal/embedded !> sim/... netmodel diskmodel scenarios
+	engine/...  !> sim/... netmodel diskmodel checker/... scenarios
+	adapter/... !> sim/... netmodel diskmodel scenarios checker/judge/...
+	cmd/adapter !> sim/... netmodel diskmodel scenarios checker/judge/...
+	.           !> sim/... netmodel diskmodel scenarios checker/judge/...
+	internal/embedded !> sim/... netmodel diskmodel scenarios checker/judge/...
 
 	# The kernel knows drivers only through its interfaces.
-	internal/sim/kernel !> internal/sim/driver/...
+	sim/linux !> sim/linux/driver/...
 `
 
 func TestFloors(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 func ofTheEngine(pkg string) bool {
 	return covers(module+"/engine/...", pkg) && pkg != module+"/engine/env" ||
 		covers("go.etcd.io/raft/...", pkg) || covers("github.com/twmb/franz-go/...", pkg) ||
-		covers(module+"/internal/sim/enginesim/...", pkg)
+		covers(module+"/sim/cluster/...", pkg)
 }
 
 // engineImports returns the imports that lead from these packages, directly or through others, into the engine.
@@ -38,21 +38,24 @@ func engineImports(t *testing.T, packages ...string) (found []string) {
 	return found
 }
 
-// TestOnlyEnginesimDependsOnTheEngine checks all of internal/sim, so that a program which simulates its own servers
-// need not compile the engine.
-func TestOnlyEnginesimDependsOnTheEngine(t *testing.T) {
-	folders, err := os.ReadDir(filepath.Join(repository, "internal/sim"))
+// forTheEngine lists the folders in sim that simulate the engine. All others work for any guest.
+var forTheEngine = []string{"cli", "cluster", "explore", "mutants", "requests"}
+
+// TestTheSimulatorWorksWithoutTheEngine checks that a program which simulates its own servers need not compile the
+// engine.
+func TestTheSimulatorWorksWithoutTheEngine(t *testing.T) {
+	folders, err := os.ReadDir(filepath.Join(repository, "sim"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var packages []string
+	packages := []string{"./sim"}
 	for _, folder := range folders {
-		if folder.IsDir() && folder.Name() != "enginesim" {
-			packages = append(packages, "./internal/sim/"+folder.Name()+"/...")
+		if folder.IsDir() && !slices.Contains(forTheEngine, folder.Name()) {
+			packages = append(packages, "./sim/"+folder.Name()+"/...")
 		}
 	}
 	for _, found := range engineImports(t, packages...) {
-		t.Errorf("a package outside internal/sim/enginesim depends on the engine: %s", found)
+		t.Errorf("a package for any guest depends on the engine: %s", found)
 	}
 }
 
@@ -65,7 +68,7 @@ func TestATestOfProgramsDoesNotCompileTheEngine(t *testing.T) {
 // TestIndirectImportsOfTheEngineAreFound uses sim/cli, which imports no package of the engine itself.
 func TestIndirectImportsOfTheEngineAreFound(t *testing.T) {
 	found := engineImports(t, "./sim/cli")
-	for _, want := range []string{"buildinfo imports engine/wal", "sim/cluster imports internal/sim/enginesim/judge"} {
+	for _, want := range []string{"internal/buildinfo imports engine/wal", "sim/explore imports sim/cluster"} {
 		if !slices.Contains(found, want) {
 			t.Errorf("%q is not among %q", want, found)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // judged are the packages whose values make up a run. Oracles may read them, but must not change them.
-var judged = []string{"engine/...", "diskmodel", "netmodel", "sim", "sim/eventloop", "internal/sim/world", "internal/sim/enginesim/view", "internal/sim/schedule"}
+var judged = []string{"engine/...", "diskmodel", "netmodel", "sim", "sim/eventloop", "sim/world", "sim/cluster/view", "sim/schedule"}
 
 // onlyRead has the methods with pointer receivers in these packages that oracles may call. "*" stands for all methods of a
 // type that was made for reading. Before you add one, check that it changes nothing that the run can notice.
@@ -39,12 +39,12 @@ var onlyRead = map[string]string{
 // copying lists the functions of oracles that make a deep copy of something, and change only this copy.
 var copying = []string{"groupmodel.copyOf"}
 
-// TestJudgesOnlyRead checks that the oracles in internal/sim/enginesim/judge set no field of what they judge, and call no method
+// TestJudgesOnlyRead checks that the oracles in checker/judge set no field of what they judge, and call no method
 // that could.
 func TestJudgesOnlyRead(t *testing.T) {
 	shorttest.Skip(t)
 	t.Chdir(repository)
-	_, loaded := load(t, nil, "./internal/sim/enginesim/judge/...")
+	_, loaded := load(t, nil, "./checker/judge/...")
 	if len(loaded) == 0 {
 		t.Fatal("there are no oracles")
 	}
@@ -63,7 +63,7 @@ func TestWritingJudgesAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	sample := `package planted
-import ("slices"; "` + module + `/engine/wal"; "` + module + `/internal/sim/enginesim/view")
+import ("slices"; "` + module + `/engine/wal"; "` + module + `/sim/cluster/view")
 func f(c *view.Cluster, g *view.Group, l view.Log, own []int) {
 	g.Deleted = true                     // want
 	g.Members[0].Truth.End++             // want
@@ -80,7 +80,7 @@ func f(c *view.Cluster, g *view.Group, l view.Log, own []int) {
 	slices.Reverse(slices.Clone(g.Members))
 }
 `
-	_, loaded := load(t, map[string][]byte{filepath.Join(root, "internal/sim/enginesim/judge/planted/sample.go"): []byte(sample)}, "./internal/sim/enginesim/judge/planted")
+	_, loaded := load(t, map[string][]byte{filepath.Join(root, "checker/judge/planted/sample.go"): []byte(sample)}, "./checker/judge/planted")
 	var want []string
 	for i, line := range strings.Split(sample, "\n") {
 		if strings.HasSuffix(line, "// want") {

@@ -123,7 +123,7 @@ func (c *checker) imports(file *ast.File) {
 		// There is one exception: the simulator replaces crypto/rand.Reader, from which raft draws
 		// its election timeouts. The method "object" checks that the simulator uses nothing else of
 		// crypto/rand.
-		if name == "crypto/rand" && c.rel == "internal/sim/world" {
+		if name == "crypto/rand" && c.rel == "sim/world" {
 			continue
 		}
 		for banned, why := range impureImports {

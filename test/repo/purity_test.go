@@ -16,7 +16,7 @@ import (
 
 // purePackages lists the packages that must be deterministic. sim/explore and sim/cli are not in
 // the list, because they run worker processes.
-var purePackages = []string{"./engine/...", "./internal/sim/enginesim/judge/...", "./internal/sim/enginesim/view", "./internal/sim/enginesim/rehearsal", "./internal/sim/world", "./internal/sim/steps", "./internal/sim/programs", "./internal/sim/programs/expected", "./internal/sim/enginesim/probes", "./internal/replicated", "./internal/sim/runs", "./internal/sim/excuse", "./internal/sim/protocols", "./internal/stack", "./internal/sim/schedule", "./internal/sim/timeline", "./internal/sim/enginesim/clients", "./sim", "./sim/eventloop", "./netmodel", "./diskmodel", "./sim/cluster", "./scenarios/..."}
+var purePackages = []string{"./engine/...", "./checker/judge/...", "./sim/cluster/view", "./checker/judge/rehearsal", "./sim/world", "./sim/steps", "./sim/programs/rules", "./sim/programs/expected", "./sim/cluster/probes", "./internal/replicated", "./sim/runs", "./checker/excuse", "./sim/protocols", "./internal/stack", "./sim/schedule", "./sim/timeline", "./sim/cluster/clients", "./sim", "./sim/eventloop", "./netmodel", "./diskmodel", "./sim/cluster", "./scenarios/..."}
 
 // notPure lists packages that are only for tests, and therefore need not be deterministic.
 var notPure = []string{"engine/env/envtest"}
@@ -88,7 +88,7 @@ func TestPurityFindsFaults(t *testing.T) {
 	for _, p := range loaded {
 		rel := strings.TrimPrefix(p.PkgPath, module+"/")
 		if p.Name == "simworld" {
-			rel = "internal/sim/world"
+			rel = "sim/world"
 		}
 		got := pure(p, root, rel)
 		want := wanted("engine/planted/"+p.Name+"/sample.go", "\n"+impureSamples[p.Name])

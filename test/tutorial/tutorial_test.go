@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/whole"
+	"github.com/lockstep-log/lockstep/sim/programs/binaries"
 )
 
 var (
@@ -90,7 +90,7 @@ type reader struct {
 // on. The others change with each detail of the simulator.
 func newReader(t *testing.T, stable string) *reader {
 	t.Helper()
-	if err := whole.Supported(); err != nil {
+	if err := binaries.Supported(); err != nil {
 		t.Skip(err)
 	}
 	root, err := filepath.Abs("../..")

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/internal/sim/tools/explore"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // service has a bug, changes that leave it there, and a fix.
@@ -113,17 +113,17 @@ func TestSavedFailuresOutliveChanges(t *testing.T) {
 			for _, c := range s.changes {
 				answer := r.verifyWith(&s, c)
 				answers[answer]++
-				if answer == explore.Passes {
+				if answer == sweep.Passes {
 					t.Errorf("%s: it passes, but the bug is still there", c.name)
 				}
 			}
-			if answer := r.verifyWith(&s, s.fix); answer != explore.Passes {
+			if answer := r.verifyWith(&s, s.fix); answer != sweep.Passes {
 				t.Errorf("the answer for the fix is %q", answer)
 			}
 		})
 	}
 	t.Log(answers)
-	if answers[explore.Unproven] > 2 {
+	if answers[sweep.Unproven] > 2 {
 		t.Error("too many changes prove nothing")
 	}
 }
@@ -163,7 +163,7 @@ func (r *reader) apply(s *service, c change) map[string]string {
 
 func (r *reader) verifyWith(s *service, c change) (answer string) {
 	before := r.apply(s, c)
-	var report explore.VerifyReport
+	var report sweep.VerifyReport
 	if err := json.Unmarshal(r.sim("verify cluster.yaml --json"), &report); err != nil {
 		r.t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func (r *reader) verifyWith(s *service, c change) (answer string) {
 	}
 	v := report.Schedules[0]
 	r.t.Logf("%s: %v", c.name, v)
-	if v.Answer == explore.StillFails && !v.Same {
+	if v.Answer == sweep.StillFails && !v.Same {
 		r.t.Errorf("%s has broken the service in another way", c.name)
 	}
 	return v.Answer

@@ -17,7 +17,7 @@ import (
 // world has a coordinator whose node needs a millisecond for everything.
 type world struct {
 	t     *testing.T
-	k     *sim.Kernel
+	k     *sim.Scheduler
 	loop  *eventloop.Loop
 	state State
 	c     *Coordinator

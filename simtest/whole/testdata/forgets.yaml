@@ -1,11 +1,11 @@
 # The server forgets its last number when it crashes.
 servers:
   counter:
-    build: ../../../internal/sim/programs/clusterfile/testdata/counter
+    build: ../../../sim/programs/clusterfile/testdata/counter
     args: serve
 clients:
   client:
-    build: ../../../internal/sim/programs/clusterfile/testdata/counter
+    build: ../../../sim/programs/clusterfile/testdata/counter
     args: ask counter:80
 faults: [crash]
 duration: 2s

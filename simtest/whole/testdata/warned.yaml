@@ -1,12 +1,12 @@
 # The value of env lacks a space, which gives a warning.
 servers:
   counter:
-    build: ../../../internal/sim/programs/clusterfile/testdata/counter
+    build: ../../../sim/programs/clusterfile/testdata/counter
     args: serve
     env: {PORT:80}
 clients:
   client:
-    build: ../../../internal/sim/programs/clusterfile/testdata/counter
+    build: ../../../sim/programs/clusterfile/testdata/counter
     args: ask counter:80
 duration: 2s
 faults: none

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/internal/sim/programs/bubble"
-	"github.com/lockstep-log/lockstep/internal/sim/schedule"
-	"github.com/lockstep-log/lockstep/internal/sim/tools/harness"
+	"github.com/lockstep-log/lockstep/sim/programs/bubble"
+	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/harness"
 	"github.com/lockstep-log/lockstep/simtest/programs"
 )
 

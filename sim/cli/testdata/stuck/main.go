@@ -78,7 +78,7 @@ func main() {
 				return memstate.New(s.Env, s.Tasks, memstate.Config[*sum]{Dir: s.Dir, New: func() *sum { return &sum{} }}, s.Fail)
 			},
 			NewWorkload: func(w cluster.World) cluster.Workload {
-				seed = w.Kernel().Seed()
+				seed = w.Scheduler().Seed()
 				return load()(w)
 			},
 		},

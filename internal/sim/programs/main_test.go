@@ -1,9 +1,0 @@
-package programs
-
-import (
-	"testing"
-
-	"github.com/lockstep-log/lockstep/test/simulated"
-)
-
-func TestMain(m *testing.M) { simulated.Main(m) }

@@ -1,0 +1,69 @@
+package commands_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/lockstep-log/lockstep/sim/known"
+	"github.com/lockstep-log/lockstep/sim/tools/commands"
+)
+
+func TestKeepAndVerify(t *testing.T) {
+	t.Chdir(t.TempDir())
+	r := registry
+	sim := func(args string, code int, says string) string {
+		t.Helper()
+		var out strings.Builder
+		if got := commands.Run(t.Context(), r, strings.Fields(args), nil, &out, &out); got != code || !strings.Contains(out.String(), says) {
+			t.Fatalf("sim %s: exit code %d, want %d and %q:\n%s", args, got, code, says, &out)
+		}
+		return out.String()
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	sim("verify", commands.BadInput, "sim.failures: no such file or folder")
+	sim("verify --bisect", 125, "no such")
+	must(os.Mkdir("sim.failures", 0o755))
+	sim("verify --junit junit.xml", commands.NothingProven, "has no schedule")
+	if xml, err := os.ReadFile("junit.xml"); !strings.Contains(string(xml), `<failure type="nothing proven"`) {
+		t.Errorf("JUnit: %v\n%s", err, xml)
+	}
+
+	sim("keep 1", commands.BadInput, "sweep first")
+	sim("keep --seed 1", commands.BadInput, "while the programs have the bug")
+	sim("sweep --seeds 1..2 --scenario crashes --shrink 0%", commands.Violated, "1 cause")
+	sim("keep 1 --name ../x", commands.BadInput, "--name")
+	sim("keep 1", commands.Passed, "got-after.json: with the bug")
+	sim("verify --worker-memory 1", commands.BadInput, "from 64")
+	sim("keep all --worker-memory 4096", commands.Passed, "got-after-2.json")
+	sim("verify --bisect", commands.Violated, "FAIL passed=0 failed=2")
+
+	refused := crashInEvenSeeds(2)
+	refused.Settings = map[string]string{"removed": "yes"}
+	must(os.WriteFile("refused.json", refused.JSON(), 0o600))
+	sim("verify refused.json sim.failures", commands.Violated, "failed=2 unproven=1")
+
+	must(os.WriteFile("pauses.json", crashInEvenSeeds(1).JSON(), 0o600))
+	one := sim("verify pauses.json --workers 1", commands.Passed, "not measured")
+	if three := sim("verify pauses.json --workers 3", commands.Passed, ""); one != three {
+		t.Errorf("the answer depends on the workers:\n%s%s", one, three)
+	}
+
+	r.Known = known.List{{Name: "forgets", Pattern: known.Pattern{Oracle: "counts-up"}}}
+	sim("verify", commands.Violated, "known as forgets")
+	reworded := crashInEvenSeeds(2)
+	reworded.Failure.Oracle = "counts-up"
+	reworded.Failure.Message = "received # after #"
+	must(os.WriteFile("reworded.json", reworded.JSON(), 0o600))
+	sim("verify reworded.json", commands.Violated, "known as forgets")
+	must(os.WriteFile("unrecorded.json", crashInEvenSeeds(2).JSON(), 0o600))
+	sim("verify unrecorded.json", commands.NothingProven, "the known failure forgets")
+
+	must(os.WriteFile("sim.failures/cut.JSON", []byte("{"), 0o600))
+	sim("verify", commands.BadInput, "cut.JSON")
+}
