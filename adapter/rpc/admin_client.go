@@ -58,9 +58,6 @@ func administer(ctx context.Context, address string, c metadata.Command, request
 	switch {
 	case err != nil && !sent.Load():
 		return out, fmt.Errorf("%w: %w", client.ErrNotSent, err)
-	case status.Code(err) == codes.InvalidArgument && metadata.NeedsGiven(c) && !metadata.NeedsGiven(metadata.WithoutGiven(c)):
-		// Nodes of earlier versions know the command without the texts of the settings.
-		return administer(ctx, address, metadata.WithoutGiven(c), request)
 	case status.Code(err) == codes.InvalidArgument:
 		text := fmt.Sprintf("the node at %s does not know this command, probably because it runs an earlier version: upgrade all nodes first (%s)", address, status.Convert(err).Message())
 		return engine.AdminResponse{Err: engine.Code(metadata.InvalidRequest), Text: text}, nil
@@ -89,6 +86,7 @@ type ClusterAnswer struct {
 // is current; otherwise it may be outdated. The node replaces the salts and keys of the users by
 // zeros, because they are secret.
 func Cluster(ctx context.Context, address string, linearizable bool, timeout time.Duration) (c ClusterAnswer, err error) {
+	// Without All and Features, nodes of release 0.8.0 leave out parts of the state.
 	request := &clientpb.ClusterRequest{Linearizable: linearizable, TimeoutMs: millis(timeout), All: true, Features: uint64(announce.Known)}
 	r, err := withNode(ctx, address, func(s clientpb.ClientClient) (*clientpb.ClusterResponse, error) {
 		return s.Cluster(ctx, request, grpc.MaxCallRecvMsgSize(maxAnswerBytes))

@@ -9,7 +9,6 @@ import (
 
 	"github.com/lockstep-log/lockstep/adapter/rpc/clientpb"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -79,20 +78,9 @@ func (s *ClientService) Cluster(ctx context.Context, r *clientpb.ClusterRequest)
 	answer := &clientpb.ClusterResponse{Err: int32(f.code), FirstNodes: s.first}
 	// A metadata.State is never modified, so any goroutine may read it.
 	if f.state != nil && f.code == engine.None {
-		answer.State = shown(f.state, r).Append(nil)
+		answer.State = f.state.WithoutKeys().Append(nil)
 	}
 	return answer, nil
-}
-
-// shown returns the part of the state that a client can read and may see.
-func shown(s *metadata.State, r *clientpb.ClusterRequest) *metadata.State {
-	if !r.GetAll() {
-		return s.Public()
-	}
-	if !announce.Features(r.GetFeatures()).Has(announce.GivenSettings) {
-		s = s.WithoutGiven()
-	}
-	return s.WithoutKeys()
 }
 
 // TransferLeader implements clientpb.ClientServer.

@@ -114,7 +114,7 @@ func TestAFrameOfFourGigabytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = client.Close() }()
-	stream, err := raftpb.NewRaftClient(client).RequestVote(t.Context())
+	stream, err := raftpb.NewRaftClient(client).RequestVote(withHeaders(t, "lockstep-cluster-token", "0"))
 	if err != nil {
 		t.Fatal(err)
 	}

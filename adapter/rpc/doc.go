@@ -8,7 +8,8 @@
 // frames faster (direct.go). All of this is a session: it is opened together, and if one part breaks, the node ends the
 // others, too (sendDirect has the exception). It opens all again after a pause. The pause doubles up to a limit and has
 // jitter. The first message on a stream contains the cluster, both nodes and the session. A node refuses streams from
-// other clusters, even from those with the same id (token.go), and logs the refusal.
+// other clusters, even from those with the same id (token.go), and from nodes that are older than the previous
+// release (release.go). It logs each refusal.
 //
 // PeerUp means that two sessions exist: ours, which the peer has accepted, and the peer's own
 // session to us. Both sessions must be with the same process of the peer. (Each process has a

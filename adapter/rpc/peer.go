@@ -19,6 +19,7 @@ type peer struct {
 	hangUp  context.CancelFunc     // ends the goroutine that connects to the peer; nil if there is none
 	over    chan struct{}          // closed when the goroutine that connects to the peer has ended
 	limit   frameLimit
+	old     oldProcess
 
 	out outSession  // our session that the peer has accepted; zero if there is none
 	ins []inSession // sessions of the peer with open streams to this node, the newest last

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/lockstep-log/lockstep/adapter/rpc/raftpb"
+	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -55,6 +56,13 @@ func (n *Network) receive(lane env.Lane, stream inStream) error {
 	p, err := n.checkHello(first, token)
 	if err != nil {
 		return err
+	}
+	if isTooOld(stream.Context()) {
+		p.old.refuse(h.GetProcess())
+		return n.refuse(codes.FailedPrecondition, fmt.Sprintf(
+			"node %d runs a release before %s, which is too old to work beside node %d: "+
+				"stop all nodes, and start them with the version of node %[3]d",
+			p.id, announce.PreviousRelease, n.cfg.Node))
 	}
 	arrivesFromPeer(stream.Context())
 	var direct *directReceiver

@@ -123,6 +123,9 @@ func (n *Network) session(ctx context.Context, p *peer, to *addressConn, limit t
 	number := n.sessions.next()
 	streams, process, err := n.open(ctx, p, to.conn, number)
 	timer.Stop() // the direct connections have a limit of their own
+	if err == nil {
+		err = p.old.admit(process, cancel)
+	}
 	var direct [env.Lanes]*directSender
 	for lane, s := range streams {
 		if err == nil && hasDirect(env.Lane(lane)) {
@@ -184,7 +187,7 @@ func (n *Network) open(ctx context.Context, p *peer, conn *grpc.ClientConn, numb
 	hello := &raftpb.Envelope{Hello: &raftpb.Hello{
 		Cluster: n.cfg.Cluster, From: uint64(n.cfg.Node), To: uint64(p.id), Session: number, Process: n.process,
 	}}
-	ctx = n.withMembership(n.withToken(ctx), p.id)
+	ctx = n.withMembership(n.withToken(withFeatures(ctx)), p.id)
 	for lane, method := range methods {
 		s, err := method(ctx)
 		if err == nil {

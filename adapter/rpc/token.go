@@ -8,7 +8,7 @@ import (
 )
 
 // Two clusters may have the same id, as all new clusters of package lockstep have. A random token tells them apart.
-// A node may learn its token late, and earlier releases have none. So a peer is refused only if both nodes have one.
+// A node may learn its token late, so a peer is refused only if both nodes have one.
 
 const tokenHeader = "lockstep-cluster-token"
 

@@ -123,3 +123,5 @@ func TestReleasedMetadataThatTheReleaseRefusesIsOpened(t *testing.T) {
 		hasItsRecord(t, last)
 	})
 }
+
+func isUpgraded(n *live.Node) bool { return n.Program == "" }

@@ -4,69 +4,40 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 )
 
-// TestReleasedIDsAreForgottenAlike repeats commands of ProposeOnce after loads that push their ids out. While a node
-// runs the fourth release, and after a rollback, all copies must forget what that release forgets. After the upgrade,
-// they have its ids and follow the new rules, and a node that returns to the release must stop instead of differing.
+// TestReleasedIDsAreForgottenAlike kills the nodes of the fourth release after loads that have pushed ids out. Today's
+// version must apply the entries of their journals as that release did, and then follow the new rules.
 func TestReleasedIDsAreForgottenAlike(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
-	old := buildProgram(t, "payments", releasedSource(t, fourthRelease))
 	today := buildProgram(t, "payments", "../..")
-	c := payments{startPrograms(t, old)}
-	c.pay(0, "released", 1)
-
-	c.replace(today, os.Interrupt, 0, 1)
-	c.pay(1, "released", 1)
-	c.followTheRelease("mixed")
-
-	c.pay(0, "before the rollback", 1)
-	c.replace(old, os.Interrupt, 0) // it reads the state that today's version has saved
-	c.replace(old, os.Kill, 1)      // it applies the entries of its journal
-	c.pay(1, "before the rollback", 1)
-	c.followTheRelease("rolled back")
-
-	c.pay(2, "before the upgrade", 1)
-	c.replace(today, os.Interrupt, 0, 1, 2)
-	for node := range c.processes { // the leader has heard all others, so its call begins the new rules
+	c := payments{startPrograms(t, buildProgram(t, "payments", releasedSource(t, fourthRelease)))}
+	c.followTheRelease("released")
+	before := c.ask(0, "all")
+	c.replaceAll(today, os.Kill)
+	c.awaitEqualCopies()
+	if after := c.ask(0, "all"); after != before {
+		t.Errorf("there were %d payments, and there are %d", before, after)
+	}
+	for node := range c.processes {
+		c.pay(node, "released", 3)
 		c.pay(node, "upgraded", 1)
 	}
 	c.largeResults(1, "upgraded")
-	c.pay(0, "before the upgrade", 1)
-	c.pay(2, "upgraded", 1)
-	c.awaitEqualCopies()
-
-	c.end(2, os.Interrupt)
-	c.start(2, old)
-	if !livetest.Eventually(func() bool { return !c.processes[2].Running() }) {
-		t.Fatal("the release runs on a state with the new rules")
-	}
-	if log, err := os.ReadFile(filepath.Join(c.dir, "log")); !strings.Contains(string(log), "the node cannot serve") {
-		t.Errorf("the release has ended for another reason: %v", err)
-	}
-	c.start(2, today)
 	c.pay(2, "upgraded", 1)
 	c.awaitEqualCopies()
 }
 
-// TestReleasedIDsAreKept checks that today's version and the releases with format 2 read each other's states and
+// TestReleasedIDsAreKept checks that today's version and the previous release read each other's states and
 // commands until the last node is upgraded. Then the ids of the release are kept for a time, also across restarts.
 func TestReleasedIDsAreKept(t *testing.T) {
 	onlyLive(t)
 	t.Parallel()
-	for _, release := range releasesFrom(fifthRelease) {
-		t.Run(release, func(t *testing.T) { idsAreKept(t, release) })
-	}
-}
-
-func idsAreKept(t *testing.T, release string) {
-	old := buildProgram(t, "payments", releasedSource(t, release))
+	old := buildProgram(t, "payments", releasedSource(t, newestRelease))
 	today := buildProgram(t, "payments", "../..")
 	c := payments{startPrograms(t, old)}
 	c.awaitEqualCopies()

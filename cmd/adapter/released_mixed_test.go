@@ -14,40 +14,21 @@ import (
 	"github.com/lockstep-log/lockstep/internal/live"
 )
 
-// TestReleasedNodeBesideTodays checks that a cluster goes on working while one of its nodes runs a
-// release and the others run today's version, whichever of them is the controller. A producer writes
+// TestReleasedNodeBesideTodays checks that a cluster goes on working while one of its nodes runs the
+// previous release and the others run today's version, whichever of them is the controller. A producer writes
 // all the time. New features must wait for the upgrade of the last node, and then work.
 func TestReleasedNodeBesideTodays(t *testing.T) {
 	onlyLive(t)
-	t.Run(secondRelease, func(t *testing.T) {
-		t.Parallel()
-		binary := released(t, secondRelease)
-		k := startKafkaUse(t, binary)
-		k.upgradeInSteps(binary, k.featuresAfterSecondRelease)
-		k.releasedToolsWork(binary, markerValue)
-		k.releaseCannotReturn(binary)
+	t.Parallel()
+	binary := released(t, newestRelease)
+	k := startKafkaUse(t, binary)
+	l := k.startLedger()
+	k.upgradeInSteps(binary, func(step int, upgraded bool) {
+		l.work()
+		k.newFeatures(step, upgraded)
 	})
-	for release, features := range map[string]func(*kafkaUse, int, bool){
-		thirdRelease:   (*kafkaUse).featuresAfterThirdRelease,
-		fourthRelease:  (*kafkaUse).featuresAfterFourthRelease,
-		fifthRelease:   (*kafkaUse).featuresAfterFifthRelease,
-		sixthRelease:   (*kafkaUse).featuresAfterSixthRelease,
-		seventhRelease: (*kafkaUse).featuresAfterSeventhRelease,
-		newestRelease:  (*kafkaUse).newFeatures,
-	} {
-		t.Run(release, func(t *testing.T) {
-			t.Parallel()
-			binary := released(t, release)
-			k := startKafkaUse(t, binary)
-			l := k.startLedger()
-			k.upgradeInSteps(binary, func(step int, upgraded bool) {
-				l.work()
-				features(k, step, upgraded)
-			})
-			k.transactionsWork()
-			k.releasedToolsWork(binary, "")
-		})
-	}
+	k.transactionsWork()
+	k.releasedToolsWork(binary)
 }
 
 // upgradeInSteps upgrades all nodes but one, and later the last one. It calls `use` in each step.

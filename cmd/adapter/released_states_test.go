@@ -23,6 +23,19 @@ func TestReleasedStatesAreOpenedWhole(t *testing.T) {
 	fromEachRelease(t, openReleasedStates)
 }
 
+// TestReleasedStatesAreUpgradedNodeByNode is like TestReleasedStatesAreOpenedWhole, for a rolling upgrade.
+func TestReleasedStatesAreUpgradedNodeByNode(t *testing.T) {
+	onlyLive(t)
+	today := buildProgram(t, "counters", "../..")
+	c := startCounters(t, buildProgram(t, "counters", releasedSource(t, newestRelease)))
+	c.work()
+	for i := range c.processes {
+		c.end(i, os.Interrupt)
+		c.start(i, today)
+		c.work()
+	}
+}
+
 // fromEachRelease runs a test with testdata/counters, for each release that has package lockstep.
 func fromEachRelease(t *testing.T, test func(t *testing.T, old, today string)) {
 	today := buildProgram(t, "counters", "../..")
@@ -32,25 +45,12 @@ func fromEachRelease(t *testing.T, test func(t *testing.T, old, today string)) {
 }
 
 func openReleasedStates(t *testing.T, old, today string) {
-	for _, upgrade := range []string{"killed", "stopped", "node by node"} {
+	for _, upgrade := range []string{"killed", "stopped"} {
 		t.Run(upgrade, func(t *testing.T) {
 			t.Parallel()
 			c := startCounters(t, old)
 			c.work()
-			if upgrade == "node by node" {
-				for i := range c.processes {
-					c.end(i, os.Interrupt)
-					c.start(i, today)
-					c.work()
-				}
-				return
-			}
-			for i := range c.processes {
-				c.end(i, map[string]os.Signal{"killed": os.Kill, "stopped": os.Interrupt}[upgrade])
-			}
-			for i := range c.processes {
-				c.start(i, today)
-			}
+			c.replaceAll(today, map[string]os.Signal{"killed": os.Kill, "stopped": os.Interrupt}[upgrade])
 			c.work()
 		})
 	}
@@ -182,6 +182,17 @@ func (c *programs) end(i int, signal os.Signal) {
 	}
 	if err := c.processes[i].Wait(); err != nil && signal != os.Kill {
 		c.t.Fatal(err)
+	}
+}
+
+// replaceAll ends all nodes, and then starts them with another program.
+func (c *programs) replaceAll(binary string, signal os.Signal) {
+	c.t.Helper()
+	for i := range c.processes {
+		c.end(i, signal)
+	}
+	for i := range c.processes {
+		c.start(i, binary)
 	}
 }
 

@@ -2,44 +2,16 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os/exec"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lockstep-log/lockstep/adapter/livetest"
-	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // transferTopic has the records of transactions.
 const transferTopic = "transfers"
-
-// transactionsAreRefused checks that no node names a coordinator of transactions. A client may ask for a producer
-// id nevertheless, and no node may give it one.
-func (k *kafkaUse) transactionsAreRefused() {
-	k.t.Helper()
-	k.awaitKafka()
-	c := k.client()
-	for _, n := range k.nodes {
-		node := c.Broker(int(n.Config.Node))
-		find := kmsg.NewPtrFindCoordinatorRequest()
-		find.CoordinatorType, find.CoordinatorKeys = 1, []string{"early"}
-		if answer, err := find.RequestWith(k.t.Context(), node); err != nil || answer.Coordinators[0].ErrorCode == 0 {
-			k.t.Errorf("node %d is asked for a coordinator of transactions before the upgrade: %+v, %v", n.Config.Node, answer, err)
-		}
-		for i := range 12 { // enough for each node to coordinate one of them
-			r := kmsg.NewPtrInitProducerIDRequest()
-			r.TransactionalID, r.TransactionTimeoutMillis = new(fmt.Sprint("early-", i)), 60_000
-			if answer, err := r.RequestWith(k.t.Context(), node); err != nil || answer.ErrorCode == 0 {
-				k.t.Errorf("node %d is asked for a transactional producer before the upgrade: %+v, %v", n.Config.Node, answer, err)
-			}
-		}
-	}
-}
 
 // transactionsWork commits a transaction, aborts one and commits another, and reads what was committed.
 func (k *kafkaUse) transactionsWork() {
@@ -73,12 +45,8 @@ func (k *kafkaUse) transactionsWork() {
 	}
 }
 
-// markerValue is the line that a release without transactions prints for a marker.
-const markerValue = "\x00\x00\x00\x00\x00\x00\n"
-
-// releasedToolsWork runs commands of the release against a cluster that has had transactions. The release
-// prints `marker` for each marker.
-func (k *kafkaUse) releasedToolsWork(binary, marker string) {
+// releasedToolsWork runs commands of the release against a cluster that has had transactions.
+func (k *kafkaUse) releasedToolsWork(binary string) {
 	k.t.Helper()
 	for _, one := range []struct{ line, want string }{
 		{"status", transferTopic},
@@ -86,29 +54,11 @@ func (k *kafkaUse) releasedToolsWork(binary, marker string) {
 		{"topic describe " + transferTopic, transferTopic},
 		{"topic create afterwards --replicas 3", ""},
 		{"user list", "bob"},
-		{"consume " + transferTopic + " --from-beginning --to-end", strings.ReplaceAll("first|aborted|last|", "|", "\n"+marker)},
+		{"consume " + transferTopic + " --from-beginning --to-end", "first\naborted\nlast\n"},
 	} {
 		out, err := exec.Command(binary, append(strings.Fields(one.line), "--server", k.nodes[0].Config.Listen)...).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), one.want) {
 			k.t.Errorf("the released command %s: %v: %q, want %q", one.line, err, out, one.want)
 		}
 	}
-}
-
-// releaseCannotReturn starts the second release on the data of a node that has had transactions. It has to refuse the
-// metadata and the log of the topic, and must not damage them.
-func (k *kafkaUse) releaseCannotReturn(binary string) {
-	k.t.Helper()
-	n := k.nodes[0]
-	stop(k.t, n)
-	n.Kill()
-	n.Program = binary
-	startAgain(k.t, n)
-	for _, want := range []string{"metadata: written by a version this program does not know", fmt.Sprintf("checkpoint record: format %d", wal.TransactionalFileVersion)} {
-		if !livetest.Eventually(func() bool { return strings.Contains(k.nodes.Output(), want) }) {
-			k.t.Fatalf("the release does not say %q:\n%s", want, k.nodes.Output())
-		}
-	}
-	k.restart(n, "")
-	k.work()
 }

@@ -18,20 +18,13 @@ import (
 // mixedFor is how long nodes of both versions run together after each step of an upgrade.
 const mixedFor = 3 * time.Second
 
-// TestEndToEndARollingUpgrade checks that a cluster of the newest or the first release can be upgraded node by
+// TestEndToEndARollingUpgrade checks that a cluster of the previous release can be upgraded node by
 // node under load, while the configuration of each node changes as well. In the meantime, topics
 // are created, altered, extended and deleted with the commands of both versions. No acknowledged
-// record may be lost or duplicated. At the end, the new, larger limit for batches must apply, and
-// topics can have settings that the first release does not know.
+// record may be lost or duplicated. At the end, the new, larger limit for batches must apply.
 func TestEndToEndARollingUpgrade(t *testing.T) {
 	onlyLive(t)
-	for _, release := range []string{newestRelease, firstRelease} {
-		t.Run(release, func(t *testing.T) { upgradeUnderLoad(t, release) })
-	}
-}
-
-func upgradeUnderLoad(t *testing.T, release string) {
-	binary := released(t, release)
+	binary := released(t, newestRelease)
 	nodes := releasedCluster(t, binary, true)
 	o := &operator{t: t, nodes: nodes}
 	o.begin()
@@ -47,7 +40,9 @@ func upgradeUnderLoad(t *testing.T, release string) {
 		sent := lines.sent.Load()
 		mixed := time.Now()
 		changeTopics(o, binary, i)
-		o.compactedTopic(i, release != firstRelease || i == len(nodes)-1)
+		if err := o.command("topic create keyed-%d --set cleanup.policy=compact", i); err != nil {
+			t.Error(err)
+		}
 		for time.Since(mixed) < mixedFor || lines.sent.Load() < sent+1000 {
 			select {
 			case err := <-lines.ended:
@@ -116,19 +111,6 @@ func changeTopics(o *operator, binary string, step int) {
 	}
 	if step > 0 {
 		current("topic delete released-%d", step-1)
-	}
-}
-
-// compactedTopic creates a topic with settings that the first release does not know. The cluster
-// must refuse this until no node runs that release, whichever node is the controller.
-func (o *operator) compactedTopic(step int, upgraded bool) {
-	o.t.Helper()
-	err := o.command("topic create keyed-%d --set cleanup.policy=compact --set min.compaction.lag.ms=0", step)
-	if upgraded && err != nil {
-		o.t.Errorf("a compacted topic after the upgrade: %v", err)
-	}
-	if !upgraded && (err == nil || !strings.Contains(err.Error(), "earlier version")) {
-		o.t.Errorf("a compacted topic after step %d: %v", step, err)
 	}
 }
 

@@ -77,8 +77,11 @@ const (
 	featureCount
 )
 
-// LastReleased is the newest feature of the previous release. Every node has it and those before it, because nodes are
-// upgraded from one release to the next.
+// PreviousRelease is the oldest release whose nodes can work beside this program.
+const PreviousRelease = "0.8.0"
+
+// LastReleased is the newest feature of PreviousRelease. Every node has it and those before it, because package
+// adapter/rpc refuses other peers.
 const LastReleased = Links
 
 // Exact means that the program reads the exact encoding of a user's state, and time zones in commands and results

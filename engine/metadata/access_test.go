@@ -65,32 +65,6 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-// TestTheFirstReleaseReadsThePublicState creates topics with a setting and a kind that the first release
-// does not know. The encoding of the public state must be the same as if the topics had neither.
-func TestTheFirstReleaseReadsThePublicState(t *testing.T) {
-	encoded := func(later []metadata.Setting, groups bool) []byte {
-		c := clusterOf(t, []string{"a"})
-		kept := metadata.Setting{Key: metadata.RetentionMs, Value: 5}
-		c.do(metadata.CreateTopic{Name: "t", Partitions: 1, Factor: 1, Configs: append(later, kept)})
-		c.do(metadata.CreateTopic{Name: "groups", Partitions: 1, Factor: 1, Groups: groups})
-		before := c.Append(nil)
-		public := c.Public().Append(nil)
-		if !bytes.Equal(c.Append(nil), before) {
-			t.Error("Public has changed the state itself")
-		}
-		return public
-	}
-	all := []metadata.Setting{}
-	for _, k := range metadata.Keys() {
-		if k > metadata.LagMs {
-			all = append(all, k.Default())
-		}
-	}
-	if !bytes.Equal(encoded(all, true), encoded(nil, false)) {
-		t.Error("the public state has something that the first release cannot read")
-	}
-}
-
 // TestSections checks the encoding of users and access rules, which the first release does not
 // know. They must be the same after decoding, and the first release must be able to read a state
 // without them.
@@ -106,9 +80,6 @@ func TestSections(t *testing.T) {
 	}
 	if got := again.Rules().All(); len(got) != 2 || got[0] != rule("a", access.Write) || got[1] != rule("t", access.Read) {
 		t.Errorf("the rules came back as %+v", got)
-	}
-	if old := s.Public().Append(nil); old[0] != 1 || bytes.Contains(old, []byte("alice")) {
-		t.Error("the public state has users, or the first release cannot read it")
 	}
 	for n := range b {
 		if _, err := metadata.Decode(b[:n]); !errors.Is(err, metadata.ErrMalformed) {

@@ -29,8 +29,7 @@ func TestEnableTransactions(t *testing.T) {
 	}{
 		{"before", before, 1, false},
 		{"after", c.State, 2, true},
-		{"for clients", c.Public(), 1, false},
-		{"for administrators", c.WithoutKeys(), 1, false},
+		{"for administrators", c.WithoutKeys(), 2, true},
 	} {
 		b := one.state.Append(nil)
 		again, err := metadata.Decode(b)
@@ -38,7 +37,7 @@ func TestEnableTransactions(t *testing.T) {
 			t.Errorf("%s: %x, %v", one.name, b, err)
 		}
 	}
-	if c.Fingerprint() == c.Public().Fingerprint() {
+	if c.Fingerprint() == before.Fingerprint() {
 		t.Error("the fingerprint does not show whether transactions are enabled")
 	}
 }

@@ -2,7 +2,6 @@ package metadata
 
 import (
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -242,11 +241,6 @@ func (c Configs) with(set []Setting, unset []Key) Configs {
 		c.values[k], c.has[k] = 0, false
 	}
 	return c
-}
-
-// withoutLater returns a copy of c without the settings that were added after the first release.
-func (c Configs) withoutLater() Configs {
-	return c.with(nil, slices.DeleteFunc(Keys(), func(k Key) bool { return !k.later() }))
 }
 
 // over returns a copy of c. Settings that have no value in c are taken from `base`.

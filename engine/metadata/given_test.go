@@ -270,9 +270,6 @@ func TestTextsInAState(t *testing.T) {
 		}
 		b[i] ^= 1
 	}
-	if old, err := metadata.Decode(s.WithoutGiven().Append(nil)); err != nil || old.HasGiven() || !s.HasGiven() {
-		t.Errorf("without the texts: %v", err)
-	}
 }
 
 // TestWithoutGiven shortens commands for nodes that do not store the texts of settings.

@@ -69,9 +69,6 @@ func TestQuotasAreEncoded(t *testing.T) {
 	if err != nil || !bytes.Equal(again.Append(nil), b) || again.Quotas().Find(clients) != s.Quotas().Find(clients) || len(again.Quotas().All()) != 2 {
 		t.Fatalf("the state came back differently: %v", err)
 	}
-	if old := s.Public().Append(nil); old[0] != 1 {
-		t.Error("the first release cannot read the public state")
-	}
 	for i := 1; i < len(b); i++ {
 		for _, flip := range []byte{1, 2, 4, 0x80} {
 			b[i] ^= flip

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/lockstep-log/lockstep/engine/access"
-	"github.com/lockstep-log/lockstep/engine/quota"
 )
 
 // sectionsVersion is the version of an encoded state that ends with sections. A state without
@@ -127,8 +126,7 @@ func (d *decoder) allRules() {
 }
 
 // WithoutKeys returns a copy of the state that administrators may see. In the copy, the salts and keys
-// of all users are zero. It does not say whether transactions are enabled, because older tools could not read
-// that.
+// of all users are zero.
 func (s *State) WithoutKeys() *State {
 	next := *s
 	users := make([]*access.User, 0, len(s.users.All()))
@@ -140,39 +138,6 @@ func (s *State) WithoutKeys() *State {
 		}
 		users = append(users, shown)
 	}
-	next.users, next.transactions = access.NewUsers(users), false
-	return &next
-}
-
-// WithoutGiven returns a copy of the state without the texts of settings, for programs that do not have
-// the feature announce.GivenSettings.
-func (s *State) WithoutGiven() *State {
-	next := *s
-	e := new(edit)
-	for id, t := range s.topics.all() {
-		if len(t.Given) > 0 {
-			shown := *t
-			shown.Given = nil
-			next.topics.set(e, id, &shown)
-		}
-	}
-	return &next
-}
-
-// Public returns a copy of the state that programs of the first release can read. It has no users,
-// access rules and quotas, and so no secrets. Its topics lack the settings that were added later, and
-// the topic that stores consumer groups looks like any other.
-func (s *State) Public() *State {
-	next := *s
-	next.users, next.rules, next.quotas = access.Users{}, access.Rules{}, quota.Quotas{}
-	next.transactions = false
-	e := new(edit)
-	for id, t := range s.topics.all() {
-		if configs := t.Configs.withoutLater(); t.Groups || configs != t.Configs || len(t.Given) > 0 {
-			shown := *t
-			shown.Groups, shown.Configs, shown.Given = false, configs, nil
-			next.topics.set(e, id, &shown)
-		}
-	}
+	next.users = access.NewUsers(users)
 	return &next
 }

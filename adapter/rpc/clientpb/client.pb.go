@@ -2398,11 +2398,11 @@ type ClusterRequest struct {
 	// the node knows.
 	Linearizable bool  `protobuf:"varint,1,opt,name=linearizable,proto3" json:"linearizable,omitempty"`
 	TimeoutMs    int64 `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	// Also ask for the parts of the state that were added after the first release,
-	// such as users and access rules. The answer never has the keys of users.
+	// Nodes up to 0.8.0 leave out users, access rules and more unless this is set.
+	// Later nodes ignore it. The answer never has the keys of users.
 	All bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
-	// The features that the client knows, as nodes announce them. Without the
-	// feature GivenSettings, the answer has no settings as they were given.
+	// The features that the client knows, as nodes announce them. Nodes up to 0.8.0
+	// need them to answer with the settings as they were given.
 	Features      uint64 `protobuf:"varint,4,opt,name=features,proto3" json:"features,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
