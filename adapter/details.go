@@ -56,7 +56,8 @@ func (n *Node) details() *clientpb.Details {
 		if n.engine.Ready() {
 			d.Copies = rpc.EncodeCopies(n.engine.Copies())
 		}
-		state, why := n.engine.Service()
+		state := n.engine.Readiness().State()
+		why := n.engine.Readiness().Why()
 		d.Service = state.String()
 		d.ServiceWhy = why
 		if err := n.cannotServe(); err != nil {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
 // diskRoom describes the file system with the data directory.
@@ -54,7 +54,7 @@ func (n *Node) watchDisk() {
 // diskHangs says that the disk hangs, whatever those of other nodes do. It returns "" if the disk works.
 func (n *Node) diskHangs() string {
 	stall := n.disk.Stalled()
-	if stall < engine.DiskHangsAfter {
+	if stall < readiness.DiskHangsAfter {
 		return ""
 	}
 	return fmt.Sprintf("the disk hangs: it has completed nothing for %v; check the disk and the kernel's log", stall.Truncate(time.Second))

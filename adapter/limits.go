@@ -54,9 +54,9 @@ func (n *Node) watchLimits() {
 			if room.known && room.freeBytes < lowDiskBytes {
 				n.prepareGroups()
 			}
-			if n.engine.Stalled() && time.Since(stallLogged) >= warnEvery {
+			if n.engine.Readiness().Stalled() && time.Since(stallLogged) >= warnEvery {
 				stallLogged = time.Now()
-				n.log.Warn("the node does not become ready", "reason", n.engine.CatchingUp())
+				n.log.Warn("the node does not become ready", "reason", n.engine.Readiness().CatchingUp())
 			}
 		})
 		for _, b := range append(all, n.bounds()...) {

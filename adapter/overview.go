@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
 // Section is a part of the cluster description that "adapter status" prints. It is either a table or a message.
@@ -98,7 +98,7 @@ func (n *NodeStatus) state() string {
 	switch {
 	case n.CannotServe != "":
 		return "cannot serve"
-	case n.Service == engine.ServiceCutOff.String():
+	case n.Service == readiness.CutOff.String():
 		return n.Service
 	case n.Full:
 		return "disk full"

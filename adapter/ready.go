@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/adapter/osenv"
-	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
 // quorumTime is how long /readyz waits for an answer of the metadata group. By default, Kubernetes
@@ -37,7 +37,7 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 			done(why)
 			return
 		}
-		n.engine.Readiness(quorumTime, func(why string) {
+		n.engine.Readiness().Probe(quorumTime, func(why string) {
 			if why == "" && n.leaders != nil {
 				why = n.leaders.lastObstacle()
 			}
@@ -58,7 +58,7 @@ func (n *Node) whyNotReady(ctx context.Context) string {
 // ownObstacle returns the reason why clients should not use this node, or "" if there is none. It
 // uses only what the node knows without asking other nodes. It must be called on the event loop.
 func (n *Node) ownObstacle() string {
-	switch state, why := n.engine.Service(); {
+	switch {
 	case !n.hasRecovered():
 		if why := n.diskHangs(); why != "" {
 			return why
@@ -70,12 +70,12 @@ func (n *Node) ownObstacle() string {
 			return "the node has an empty directory, and waits for the other first nodes or for a majority of its cluster: " + *others + "; start the nodes that do not answer"
 		}
 		return "the node is still recovering from its directory"
-	case state >= engine.ServiceRemoved:
-		return why
+	case n.engine.Readiness().State() >= readiness.Removed:
+		return n.engine.Readiness().Why()
 	case n.wasRemoved():
 		return "the node was removed from the cluster; stop its process"
 	}
-	if why := cmp.Or(n.engine.DiskObstacle(), n.stateObstacle()); why != "" {
+	if why := cmp.Or(n.engine.Readiness().DiskObstacle(), n.stateObstacle()); why != "" {
 		return why
 	}
 	if s := n.engine.Cluster(); s != nil {

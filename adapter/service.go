@@ -4,19 +4,28 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/metadata"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
 const aboutService = "kafka/administration.md#states-of-a-node"
 
 // troubles has the states of a node that an operator should hear of, unless they pass quickly. Disks, stalled replicas and
 // removed nodes have their own warnings.
-var troubles = map[engine.Service]problem{
-	engine.ServiceLearning:   {What: "does not serve clients yet", Do: "if this lasts, start the missing nodes, or check the network between the nodes"},
-	engine.ServiceCutOff:     {Severe: true, What: "is cut off", Do: "start the missing nodes, or check the network between the nodes"},
-	engine.ServiceHidden:     {What: "cannot be found by Kafka clients", Do: "give all nodes a Kafka port, and check the network between them"},
-	engine.ServiceLinkBroken: {What: "has a broken link", Do: "check the network between these nodes"},
+var troubles = map[readiness.State]problem{
+	readiness.Learning: {
+		What: "does not serve clients yet",
+		Do:   "if this lasts, start the missing nodes, or check the network between the nodes",
+	},
+	readiness.CutOff: {
+		Severe: true, What: "is cut off",
+		Do: "start the missing nodes, or check the network between the nodes",
+	},
+	readiness.Hidden: {
+		What: "cannot be found by Kafka clients",
+		Do:   "give all nodes a Kafka port, and check the network between them",
+	},
+	readiness.LinkBroken: {What: "has a broken link", Do: "check the network between these nodes"},
 }
 
 const (
@@ -30,7 +39,7 @@ const (
 type serviceLog struct {
 	node   *Node
 	looks  int
-	warned engine.Service // the state of the last warning, or ServiceServing
+	warned readiness.State // the state of the last warning, or Serving
 
 	unusable [3]partitionsLog
 }
@@ -42,20 +51,21 @@ type partitionsLog struct {
 }
 
 func (n *Node) watchService() {
-	l := &serviceLog{node: n, warned: engine.ServiceServing}
+	l := &serviceLog{node: n, warned: readiness.Serving}
 	n.repeat(serviceEvery, func() { n.loop.Call(l.look) })
 }
 
 func (l *serviceLog) look() {
 	l.looks++
 	log := l.node.log
-	state, why := l.node.engine.Service()
+	ready := l.node.engine.Readiness()
+	state := ready.State()
 	switch p, troubled := troubles[state]; {
-	case state == l.warned, state == engine.ServiceLearning && l.looks <= lastingLooks:
+	case state == l.warned, state == readiness.Learning && l.looks <= lastingLooks:
 	case troubled:
 		l.warned = state
-		log.Warn("the node "+p.What+"; "+p.Do, "state", state.String(), "reason", why)
-	case state == engine.ServiceServing:
+		log.Warn("the node "+p.What+"; "+p.Do, "state", state.String(), "reason", ready.Why())
+	case state == readiness.Serving:
 		l.warned = state
 		log.Info("the node serves clients without restriction")
 	}
@@ -65,7 +75,7 @@ func (l *serviceLog) look() {
 }
 
 func (l *serviceLog) lookAtPartitions() {
-	u := l.node.engine.Unusable()
+	u := l.node.engine.Readiness().Unusable()
 	for i, kind := range []struct {
 		names []string
 		why   string
@@ -130,7 +140,8 @@ func (s *Status) serviceProblems() (all []problem) {
 		if !troubled {
 			continue
 		}
-		hides := n.Service == engine.ServiceHidden.String() || (n.Service == engine.ServiceLearning.String() && n.Kafka != "")
+		hides := n.Service == readiness.Hidden.String() ||
+			(n.Service == readiness.Learning.String() && n.Kafka != "")
 		if led := s.ledBy(n.ID); hides && len(led) > 0 {
 			p.Severe = true
 			p.What += ". Kafka clients cannot use what it leads: " + metadata.Enumerate(led)

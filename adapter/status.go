@@ -73,8 +73,8 @@ type NodeStatus struct {
 	TLS string `json:"tls,omitempty"`
 	// CannotServe is the text of Node.CannotServe.
 	CannotServe string `json:"cannotServe,omitempty"`
-	// Service is the name of the node's engine.Service, such as "serving" or "cut off", and ServiceWhy says what is wrong
-	// in this state. Both are absent if the node does not answer, or runs an earlier release.
+	// Service is the name of the node's readiness.State, such as "serving" or "cut off", and ServiceWhy says what is
+	// wrong in this state. Both are absent if the node does not answer, or runs an earlier release.
 	Service    string `json:"service,omitempty"`
 	ServiceWhy string `json:"serviceWhy,omitempty"`
 

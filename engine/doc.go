@@ -38,8 +38,9 @@
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
 //	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go, journal/admit.go
-//	Which states can a node have? Can it serve clients?          node_service.go, node_readiness.go
-//	What does a node wait for after its start?                   node_knows.go, node_catch_up*.go
+//	Which states can a node have? Can it serve clients?          package readiness, node_readiness.go
+//	What does a node wait for after its start?                   readiness/learning.go, readiness/catch_up.go
+//	What may the parts of a node read of it?                     node_view.go, package nodeview
 //	Is a peer down, is a link broken, or is this node cut off?   node_peers.go, package peers
 //	What if heartbeats arrive, but entries do not?               node_probes.go, replica/give_way.go
 //	Which nodes may lead, and when does a leader hand over?      node_standing.go, replica/leadership_transfer.go

@@ -280,7 +280,7 @@ func (m *managed) hasBeenCurrent() bool {
 			m.askingForNewest = false
 			if c == None {
 				m.caughtUp, m.changed = opens, true
-				m.n.env.Clock.Post(m.n.reviewService)
+				m.n.env.Clock.Post(m.n.readiness.Review)
 			}
 		})
 	}

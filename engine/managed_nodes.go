@@ -139,3 +139,14 @@ func (m *managed) receiveVoter(from env.NodeID, data []byte) {
 	m.guides = merge(m.guides, NodeInfo{ID: one.Node, Address: one.Address, Rack: one.Rack})
 	m.updateNodes()
 }
+
+// isGone reports whether a node was removed from the cluster. After a removal by force, it may still run and be in
+// sync.
+func (n *Node) isGone(node env.NodeID) bool {
+	s := n.Cluster()
+	if s == nil {
+		return false
+	}
+	registered, _ := s.Node(node)
+	return registered.State == metadata.Gone
+}

@@ -197,7 +197,7 @@ func (n *Node) ClusterBarrier(timeout time.Duration, done func(Code)) {
 		case o.Code != wire.OK:
 			done(Code(o.ErrorCode()))
 		default:
-			n.knows.catchUp.stall.newest, n.knows.catchUp.stall.answered = o.Index, n.env.Clock.Monotonic()
+			n.readiness.ControllerAnswered(o.Index)
 			m.barriers = append(m.barriers, barrier{o.Index, deadline, done})
 			m.checkBarriers()
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/membership"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/ship"
@@ -124,16 +125,15 @@ type Node struct {
 	settings    settings
 	wallTime    wallTime
 	space       space
-	knows       knowledge
 	handing     handing
 	split       split
 
-	service  service
-	begun    bool          // the node takes part in its cluster, or has done so before
-	founds   bool          // the node was formatted with FormatFirst
-	outdated bool          // the directory is an old copy, and the node is about to end
-	stopped  bool          // no task, timer or callback of the node runs any more
-	stops    []func(error) // callbacks of Stop; not empty while the node stops
+	readiness *readiness.Tracker
+	begun     bool          // the node takes part in its cluster, or has done so before
+	founds    bool          // the node was formatted with FormatFirst
+	outdated  bool          // the directory is an old copy, and the node is about to end
+	stopped   bool          // no task, timer or callback of the node runs any more
+	stops     []func(error) // callbacks of Stop; not empty while the node stops
 }
 
 type topicPartition struct {
@@ -174,6 +174,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	if cfg.Topology.managed() {
 		n.managed = newManaged(n)
 	}
+	n.readiness = newReadiness(n, newView(n))
 	return n
 }
 

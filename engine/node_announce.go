@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
@@ -15,22 +16,25 @@ import (
 type announcing struct {
 	next due
 	told announce.Service // what it says about its service, without what depends on the receiver
+
+	portOpen bool // what Events.KnowsCluster was last told
 }
 
 // ownService returns what this node has to announce about its service.
 func (n *Node) ownService() announce.Service {
 	now := n.env.Clock.Monotonic()
-	s := announce.Service{Flags: services[n.service.state].flags, BrokenLinks: uint64(n.peers.BadLinks(now))}
+	s := announce.Service{Flags: n.readiness.State().Flags(), BrokenLinks: uint64(n.peers.BadLinks(now))}
 	if !n.leavesAtStop() {
 		s.Flags &^= announce.Leaving
 	}
 	if n.managed != nil && n.managed.seemsRemoved(now) {
 		s.Flags |= announce.Stopping // others that were removed with it do not know that it is gone
 	}
-	if n.servesKafka() && !n.service.open {
+	if n.servesKafka() && !n.readiness.PortOpen() {
 		s.Flags |= announce.PortClosed
 	}
-	if n.peers.Mends(now) || (n.servesKafka() && n.service.open && now-n.service.openedAt < redialedWithin) {
+	justOpened := n.readiness.PortOpen() && n.readiness.PortOpenFor() < redialedWithin
+	if n.peers.Mends(now) || (n.servesKafka() && justOpened) {
 		s.Flags |= announce.Returning
 	}
 	return s
@@ -62,10 +66,10 @@ func (n *Node) announce(to env.NodeID) {
 	note := announce.Note{Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
 	n.tellClock(&note)
 	note.Progress = n.progressFor(to)
-	if n.service.state != ServiceEnded {
+	if n.readiness.State() != readiness.Ended {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}
-	note.DiskStalls = n.env.Disk.Stalled() >= diskStallsAfter
+	note.DiskStalls = n.env.Disk.Stalled() >= readiness.DiskStallsAfter
 	note.Service = new(n.announcing.told)
 	if n.peers.ExpectsFrequent(to) {
 		note.Service.Flags |= announce.Frequent

@@ -16,7 +16,7 @@ import (
 )
 
 func (h *host) readiness() string {
-	return ask(h.w.t, h, func(done func(string)) { h.node.Readiness(800*time.Millisecond, done) })
+	return ask(h.w.t, h, func(done func(string)) { h.node.Readiness().Probe(800*time.Millisecond, done) })
 }
 
 // caughtUp waits until the node waits for no replica, and returns what it has said meanwhile.
@@ -26,7 +26,7 @@ func (h *host) caughtUp() (said string) {
 		if h.node == nil || !h.node.Ready() {
 			return false
 		}
-		why := h.node.CatchingUp()
+		why := h.node.Readiness().CatchingUp()
 		if !strings.Contains(said, why) {
 			said += why + "\n"
 		}
@@ -172,7 +172,8 @@ func TestTheLossOfANodeLeavesTheOthersReady(t *testing.T) {
 	lost.loop.Pause()
 	for range 200 {
 		for _, h := range rest {
-			if why := ask(t, h, func(done func(string)) { h.node.Readiness(100*time.Millisecond, done) }); why != "" {
+			probe := func(done func(string)) { h.node.Readiness().Probe(100*time.Millisecond, done) }
+			if why := ask(t, h, probe); why != "" {
 				t.Fatalf("node %d: %s", h.id, why)
 			}
 		}
@@ -244,11 +245,11 @@ func TestASlowCopyIsNotCalledStuck(t *testing.T) {
 	h.start()
 	w.sleep(time.Millisecond)
 	for range 50 {
-		if w.sleep(time.Second); strings.Contains(h.node.CatchingUp(), "no progress") {
-			t.Fatalf("after %v: %s", time.Duration(w.k.Now()-began), h.node.CatchingUp())
+		if w.sleep(time.Second); strings.Contains(h.node.Readiness().CatchingUp(), "no progress") {
+			t.Fatalf("after %v: %s", time.Duration(w.k.Now()-began), h.node.Readiness().CatchingUp())
 		}
 	}
-	if h.node.CatchingUp() == "" {
+	if h.node.Readiness().CatchingUp() == "" {
 		t.Error("the copy has ended too soon to show anything")
 	}
 }
@@ -307,11 +308,11 @@ func TestANodeWaitsForTheVoteOfALearnerForLessThanHalfAMinute(t *testing.T) {
 			}
 			return lost
 		})
-		if why := h.node.CatchingUp(); !strings.Contains(why, "t/0 (not in the in-sync set yet)") {
+		if why := h.node.Readiness().CatchingUp(); !strings.Contains(why, "t/0 (not in the in-sync set yet)") {
 			t.Fatalf("after 15 s: %q", why)
 		}
-		if w.sleep(14 * time.Second); h.node.CatchingUp() != "" || losses > 0 {
-			t.Errorf("after 29 s: %q, and %d requests remain to be lost", h.node.CatchingUp(), losses)
+		if w.sleep(14 * time.Second); h.node.Readiness().CatchingUp() != "" || losses > 0 {
+			t.Errorf("after 29 s: %q, and %d requests remain to be lost", h.node.Readiness().CatchingUp(), losses)
 		}
 	}
 }

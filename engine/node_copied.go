@@ -24,10 +24,6 @@ type origin struct {
 	oldDisks []uint64
 }
 
-const waitsAsCopy = "the data directory is a copy, so the node waits until other nodes confirm " +
-	"that it is no old one; start the other nodes. If they cannot run, and this node has not run since the copy was " +
-	"made, stop it and delete the files journal.peers-0 and journal.peers-1 from the copy"
-
 // Confirmed reports whether other nodes have confirmed that this process does not run on an old copy of its directory.
 // They are enough to meet every majority, and one of them has a disk that the directory knew before this start, if it
 // knew any. Once it is true, it stays so.

@@ -67,7 +67,7 @@ func TestCopiedFilesFormNoMajorityWithANodeThatWasAway(t *testing.T) {
 				t.Fatal("a node without the second record leads, or the copy is confirmed")
 			}
 		}
-		if _, why := three.node.Service(); !strings.Contains(why, "is a copy") {
+		if why := three.node.Readiness().Why(); !strings.Contains(why, "is a copy") {
 			t.Errorf("the node says %q", why)
 		}
 		one.start()
@@ -104,7 +104,7 @@ func TestAMovedSingleNodeIsReadyDespiteALogThatDoesNotOpen(t *testing.T) {
 	h.moveFiles()
 	h.start()
 	w.sleep(5 * time.Second)
-	_, why := h.node.Service()
+	why := h.node.Readiness().Why()
 	if state := h.node.Status(g).State; strings.Contains(why, "is a copy") || state != engine.StateRepairing {
 		t.Errorf("the node says %q, and its replica is %s", why, state)
 	}

@@ -57,7 +57,7 @@ func TestAHangingDiskIsNotReadyWhileAnotherWorks(t *testing.T) {
 		}
 		w.sleep(7 * time.Second)
 		h := w.nodes[0]
-		why := ask(t, h, func(done func(string)) { h.node.Readiness(time.Second, done) })
+		why := ask(t, h, func(done func(string)) { h.node.Readiness().Probe(time.Second, done) })
 		if (why != "") != hangs || strings.Contains(why, "the disk hangs") != hangs {
 			t.Errorf("disks have stalled for %v s: the answer is %q", stalledSeconds, why)
 		}

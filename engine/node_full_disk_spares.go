@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
 // After a heavy load, the journal keeps additional spare files. They give way to other files that
@@ -65,7 +66,7 @@ func (d insistingDisk) attempt(number int, operation func(result func(error)), d
 	operation(func(err error) {
 		n := d.n
 		refused := errors.Is(err, env.ErrNoSpace)
-		if refused && n.service.state == ServiceEnded && number > journal.ShortRefusals {
+		if refused && n.readiness.State() == readiness.Ended && number > journal.ShortRefusals {
 			n.fail(err) // the last checkpoints free no room, and the next start can do without them
 		}
 		if !refused || n.stopped {

@@ -66,7 +66,7 @@ func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 			return handedOver && n.handsOver(p) && (!p.leads() || now < p.leadership.transferUntil)
 		case n.peers.Note(leader) != nil && n.peers.Service(leader) == nil: // an earlier release
 			return false
-		case now-n.service.began < leaveWithin: // the node may not have heard the others yet
+		case n.readiness.Uptime() < leaveWithin: // the node may not have heard the others yet
 			return n.staysInSync(p)
 		case leader == 0:
 			return !n.peers.CutOff() && n.elects(p.spec.Group, now) && n.staysInSync(p)

@@ -40,8 +40,7 @@ func (n *Node) servesKafka() bool { return n.cfg.KafkaAddress != "" || len(n.cfg
 // hasClosedPort reports whether another node refuses Kafka clients. Nodes that start together open their ports within
 // moments, and the first clients should learn of all of them. So a node that has just opened its own leaves out none.
 func (n *Node) hasClosedPort(node env.NodeID) bool {
-	now := n.env.Clock.Monotonic()
-	settled := n.service.open && now-n.service.openedAt >= findableWithin
+	settled := n.readiness.PortOpenFor() >= findableWithin
 	return settled && n.peers.Service(node).Has(announce.PortClosed)
 }
 

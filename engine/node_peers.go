@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/drops"
 )
@@ -101,13 +102,14 @@ func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
 		}
 	}
 	n.compareAddresses()
-	if news.Leaves && n.service.state < ServiceStopping { // if the whole cluster stops, no group needs to wake for that
+	// If the whole cluster stops, no group needs to wake for that.
+	if news.Leaves && n.readiness.State() < readiness.Stopping {
 		for _, p := range n.replicated {
 			p.replica.PeerLeaves(from)
 		}
 	}
-	if n.service.state == ServiceLearning {
-		n.reviewService()
+	if n.readiness.State() == readiness.Learning {
+		n.readiness.Review()
 	}
 	n.wallTime.fresh = false
 	if status.DiskFull {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
@@ -66,13 +67,14 @@ func TestALeaderWhoseEntriesDoNotGetThroughGivesWay(t *testing.T) {
 			if gap := w.sendLarge(time.Minute); gap > time.Second || a.partition("t").LeaderEpoch != epoch {
 				t.Errorf("afterwards, nothing was acknowledged for %v, and the partition is %+v", gap, a.partition("t"))
 			}
-			state, why := leader.node.Service()
-			if state != engine.ServiceLinkBroken || !strings.Contains(why, "large messages") {
+			state := leader.service()
+			why := leader.node.Readiness().Why()
+			if state != readiness.LinkBroken || !strings.Contains(why, "large messages") {
 				t.Errorf("the node is in the state %q: %s", state, why)
 			}
 			w.spoil(leader, nil)
 			w.sleep(time.Minute)
-			if !w.leads(leader.id, "t") || leader.service() != engine.ServiceServing {
+			if !w.leads(leader.id, "t") || leader.service() != readiness.Serving {
 				t.Errorf("a minute later, the node is %q, and has %+v", leader.service(), leader.partition("t"))
 			}
 		})

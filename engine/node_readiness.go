@@ -1,118 +1,95 @@
 package engine
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/nodeview"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
-// electedWithin is how long a node stays ready while the metadata group could elect a controller, but has none.
-const electedWithin = 10 * time.Second
+// This file connects the node to package readiness.
 
-// DiskHangsAfter is how long a disk must complete none of its pending operations to count as hanging.
-const DiskHangsAfter = 30 * time.Second
+// Readiness returns the part of the node that says whether it can serve clients, and why not.
+func (n *Node) Readiness() *readiness.Tracker { return n.readiness }
 
-// diskStallsAfter is when a node announces that its disk completes nothing. It is well below DiskHangsAfter, so
-// that nodes whose shared storage stops learn of each other in time.
-const diskStallsAfter = DiskHangsAfter / 3
+// Ready reports whether the node has recovered and not ended, so that it takes part in its groups. Readiness says
+// whether clients should use it.
+func (n *Node) Ready() bool { return n.readiness.State().Running() }
 
-// Readiness calls `done` with the reason why clients should use other nodes, or with "" if there is none.
-// It calls `done` within the timeout, unless the node is killed.
-//
-// A node does not notice at once that the metadata group has lost its quorum: the group may be quiescent,
-// and a replica without a vote continues to name its last leader. So each call asks the controller, which
-// answers only if a majority still follows it.
-func (n *Node) Readiness(timeout time.Duration, done func(why string)) {
-	n.reviewService()
-	if why := n.obstacle(); why != "" {
-		done(why)
-		return
+// KnowsCluster reports whether the node's ports for Kafka clients should be open. They open once the node has the
+// newest metadata and the addresses of the other nodes. They close for good when the node ends, or was removed from the
+// cluster.
+func (n *Node) KnowsCluster() bool { return n.readiness.PortOpen() }
+
+// CutOff reports whether the state of the node is readiness.CutOff.
+func (n *Node) CutOff() bool { return n.readiness.State() == readiness.CutOff }
+
+func newReadiness(n *Node, view *nodeview.View) *readiness.Tracker {
+	e := readiness.Env{
+		DiskStall:       n.env.Disk.Stalled,
+		DiskFull:        func() bool { return n.space.out },
+		UnconfirmedCopy: func() bool { return n.marks.origin.copied },
+		Leaderless: func() (nodes [][]env.NodeID) {
+			for _, p := range n.Metadata(nil).Partitions {
+				if p.Leader == 0 {
+					nodes = append(nodes, p.Replicas)
+				}
+			}
+			return nodes
+		},
+		Staged:  func(g env.GroupID) int64 { return n.ship.Progress(g) },
+		Fetched: func() int64 { return n.ship.Stats().ReceivedBytes },
+		ReadIndex: func(g env.GroupID, timeout time.Duration, done func(uint64, bool)) {
+			if p := n.byGroup[g]; p != nil && p.serves() && p.replica.Current() && n.givesNoIndex(p.leader()) {
+				done(p.replica.AppliedIndex(), true) // the vote and the in-sync set have to do
+				return
+			}
+			n.ReadIndex(g, timeout, func(r ProposeResponse) { done(r.Index, r.Err == None) })
+		},
+		Publish: n.publishState,
 	}
-	asked := n.env.Clock.Monotonic()
-	n.ClusterBarrier(timeout, func(c Code) {
-		failed := c != None && !n.electsController()
-		switch {
-		case failed && n.Ready() && n.metadataLags(asked):
-			done(n.waitsFor(n.describeMetadata()))
-		case failed:
-			done(noQuorum)
-		case !n.space.out && n.CatchingUp() != "":
-			// If all disks are full, replicas cannot catch up. But clients need a node to read and to delete.
-			done(n.CatchingUp())
-		case n.servesKafka() && !n.service.open:
-			done(portWaits)
-		default:
-			done("")
+	if m := n.managed; m != nil {
+		e.Metadata = readiness.Metadata{
+			Synced: func() bool { return m.state != nil && m.caughtUp == m.home.opens },
+			Sync:   func() bool { return m.state != nil && m.hasBeenCurrent() },
+			Barrier: func(timeout time.Duration, done func(bool)) {
+				n.ClusterBarrier(timeout, func(c Code) { done(c == None) })
+			},
+			ShouldVote: func() bool { return slices.Contains(m.home.wish().Voters, n.cfg.Node) },
+			MayHaveRun: func(node env.NodeID) bool {
+				registered, _ := m.state.Node(node)
+				return registered.Disk != 0
+			},
 		}
-	})
-}
-
-// obstacle returns the reason why the node is not ready whatever the controller answers, or "".
-func (n *Node) obstacle() string {
-	switch state := n.service.state; {
-	case services[state].ready, state == ServiceCatchingUp:
-		return ""
-	case state == ServiceCutOff && n.managed == nil && (!n.peers.HasKafkaPorts() || !n.peers.HadMajority()):
-		// A rollout may start the next node of a static cluster only when this one is ready. And the engine's own
-		// clients find the other nodes by themselves.
-		return n.DiskObstacle()
-	case state != ServiceLearning:
-		return n.explainService()
-	case n.onlyDiskFull():
-		return diskIsFull
 	}
-	return n.DiskObstacle()
+	return readiness.New(readiness.Config{
+		Tick: n.cfg.Tick, ISRLag: n.cfg.ISRLag, LostEvery: n.cfg.LostEvery, MaxWaiters: n.cfg.MaxWaiters,
+		LeaderTimeout: n.transferTimeout(), ServesKafka: n.servesKafka(),
+	}, view, e)
 }
 
-// DiskObstacle returns a reason for Readiness if this node's disk hangs while that of another node works, and
-// otherwise "". If all disks hang, clients gain nothing from another node, and can still read what is in memory.
-func (n *Node) DiskObstacle() string {
-	if n.env.Disk.Stalled() < DiskHangsAfter || !slices.ContainsFunc(n.nodes(), n.otherDiskWorks) {
-		return ""
+// publishState informs the other nodes and the owner of what has changed with the state of the node.
+func (n *Node) publishState() {
+	n.announceIfChanged()
+	n.tellPort()
+}
+
+// tellPort informs the owner if the ports for Kafka clients have to open or to close.
+func (n *Node) tellPort() {
+	open := n.readiness.PortOpen()
+	if open != n.announcing.portOpen && n.events.KnowsCluster != nil {
+		n.announcing.portOpen = open
+		n.events.KnowsCluster(open)
 	}
-	return n.describeStall()
 }
 
-func (n *Node) describeStall() string {
-	return fmt.Sprintf("the disk hangs: it has completed nothing for %v; check the disk, and stop no other node",
-		n.env.Disk.Stalled().Truncate(time.Second))
-}
-
-// otherDiskWorks reports whether a node is another one that runs and announces no stall. Older versions never
-// announce one.
-func (n *Node) otherDiskWorks(other NodeInfo) bool {
+// givesNoIndex reports whether a node runs, but with a release that does not know the request.
+func (n *Node) givesNoIndex(node env.NodeID) bool {
 	now := n.env.Clock.Monotonic()
-	if other.ID == n.cfg.Node || !n.peers.ConnectedAndHeardWithin(other.ID, peers.MissedAfter, now) {
-		return false
-	}
-	note := n.peers.Note(other.ID)
-	return note == nil || !note.DiskStalls
-}
-
-// onlyDiskFull reports whether this node's disk is full while another node has room.
-func (n *Node) onlyDiskFull() bool {
-	return n.space.out && slices.ContainsFunc(n.nodes(), func(other NodeInfo) bool {
-		return n.otherDiskWorks(other) && !n.isFull(other.ID)
-	})
-}
-
-// electsController reports whether the metadata group had a leader a moment ago, and most of its voters
-// run. The loss of the controller's node must not make all other nodes unready.
-func (n *Node) electsController() bool {
-	now := n.env.Clock.Monotonic()
-	if !n.Ready() || !n.knows.catchUp.listed || !n.managed.home.serves() || now-n.knows.controlled >= electedWithin {
-		return false
-	}
-	return !n.peers.CutOff()
-}
-
-// noteController notes the time if this node knows a controller whose node it hears.
-func (n *Node) noteController() {
-	now := n.env.Clock.Monotonic()
-	m := n.managed
-	if m != nil && m.home.serves() && n.peers.ConnectedAndHeardWithin(m.home.leader(), peers.MissedAfter, now) {
-		n.knows.controlled = now
-	}
+	runs := node != n.cfg.Node && n.peers.ConnectedAndHeardWithin(node, peers.MissedAfter, now)
+	return runs && !n.maySoonAnnounce(node, now) && !n.peers.Knows(node, announce.Requests)
 }

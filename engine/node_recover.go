@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/panics"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -251,7 +252,7 @@ func (n *Node) serve() {
 	n.resumeClock(n.marks.store.clock)
 	n.adoptCopyIfAlone()
 	n.renewMarks()
-	n.service.enter(ServiceLearning, n.env.Clock.Monotonic())
+	n.readiness.Enter(readiness.Learning)
 	n.peers.Tick(n.members(), n.env.Clock.Monotonic())
 	n.announcing.told = n.ownService()
 	booted := env.Event{Kind: env.EventBooted}

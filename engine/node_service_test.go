@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quiet"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/netmodel"
@@ -62,9 +63,8 @@ func (w *world) leads(id env.NodeID, topic string) bool {
 	return id != 0 && w.nodes[id-1].partition(topic).Leader == id
 }
 
-func (h *host) service() engine.Service {
-	state, _ := h.node.Service()
-	return state
+func (h *host) service() readiness.State {
+	return h.node.Readiness().State()
 }
 
 func (w *world) link(a, b *host, change func(from, to netmodel.Addr)) {
@@ -121,11 +121,14 @@ func TestABrokenLinkHidesNoLeader(t *testing.T) {
 				if p := third.partition("t"); p.Leader != third.id || len(p.ISR) != 3 || w.leader() != third {
 					t.Errorf("node %d reaches all others, but the controller is node %d, and the partition is %+v", third.id, w.leader().id, p)
 				}
-				if state, why := leader.node.Service(); state != engine.ServiceLinkBroken || !strings.Contains(why, fmt.Sprint("node ", peer.id)) {
+				state := leader.service()
+				why := leader.node.Readiness().Why()
+				if state != readiness.LinkBroken || !strings.Contains(why, fmt.Sprint("node ", peer.id)) {
 					t.Errorf("the former leader is %v: %s", state, why)
 				}
 				w.link(leader, peer, w.net.Heal)
-				w.until(func() bool { return w.leads(leader.id, "t") && leader.service() == engine.ServiceServing }, "return of the leadership")
+				returned := func() bool { return w.leads(leader.id, "t") && leader.service() == readiness.Serving }
+				w.until(returned, "return of the leadership")
 			})
 		}
 	}
@@ -164,13 +167,13 @@ func TestANodeThatIsCutOffSendsClientsElsewhere(t *testing.T) {
 	if lone.names("alone") != lone.id || !lone.node.KnowsCluster() {
 		t.Error("it does not serve the topic that only it has")
 	}
-	if why := lone.readiness(); lone.service() != engine.ServiceCutOff || !strings.Contains(why, "no contact with nodes") {
+	if why := lone.readiness(); lone.service() != readiness.CutOff || !strings.Contains(why, "no contact with nodes") {
 		t.Errorf("it is %v, and says %q", lone.service(), why)
 	}
-	if u := lone.node.Unusable(); !slices.Equal(u.Leaderless, []string{"t/0"}) {
+	if u := lone.node.Readiness().Unusable(); !slices.Equal(u.Leaderless, []string{"t/0"}) {
 		t.Errorf("it reports %+v", u)
 	}
-	if a.service() != engine.ServiceServing || b.service() != engine.ServiceServing {
+	if a.service() != readiness.Serving || b.service() != readiness.Serving {
 		t.Errorf("the others are %v and %v", a.service(), b.service())
 	}
 }
@@ -256,7 +259,7 @@ func TestANodeNamesNoLeaderThatNobodyHears(t *testing.T) {
 	w.link(silent, b, w.net.Cut)
 	w.until(func() bool { return a.partition("t").Leader == 0 }, "loss of the leader")
 	for range 400 {
-		if w.sleep(50 * time.Millisecond); a.names("t") != 0 || a.service() != engine.ServiceServing {
+		if w.sleep(50 * time.Millisecond); a.names("t") != 0 || a.service() != readiness.Serving {
 			t.Fatalf("node %d is %v, and names node %d", a.id, a.service(), a.names("t"))
 		}
 	}
@@ -270,7 +273,7 @@ func TestANodeThatReachesOneOtherMovesNoLeadership(t *testing.T) {
 	for _, h := range w.nodes[:3] {
 		w.link(h, w.nodes[4], w.net.Cut)
 	}
-	if w.sleep(20 * time.Second); !w.leads(1, "t") || w.nodes[0].service() != engine.ServiceServing {
+	if w.sleep(20 * time.Second); !w.leads(1, "t") || w.nodes[0].service() != readiness.Serving {
 		t.Errorf("node 1 is %v, and the partition is %+v", w.nodes[0].service(), w.nodes[0].partition("t"))
 	}
 }
@@ -291,7 +294,8 @@ func TestALeaderWithoutAKafkaPortHandsOver(t *testing.T) {
 	if p := w.nodes[0].partition("stays"); p.LeaderEpoch != epoch {
 		t.Errorf("a partition has moved between nodes that clients cannot find: %+v", p)
 	}
-	if u := w.nodes[0].node.Unusable(); w.nodes[0].service() != engine.ServiceHidden || !slices.Equal(u.Hidden, []string{"stays/0"}) {
+	u := w.nodes[0].node.Readiness().Unusable()
+	if w.nodes[0].service() != readiness.Hidden || !slices.Equal(u.Hidden, []string{"stays/0"}) {
 		t.Errorf("node 1 is %v, and reports %+v", w.nodes[0].service(), u)
 	}
 }
@@ -328,7 +332,7 @@ func TestLeadershipWaitsForClientsToRedial(t *testing.T) {
 		back.crash()
 		w.sleep(30 * time.Second)
 		back.start()
-		w.until(func() bool { return back.service() == engine.ServiceServing }, "return of the node")
+		w.until(func() bool { return back.service() == readiness.Serving }, "return of the node")
 		opened := w.k.Now()
 		w.nodes[back.partition("t").Leader-1].stopsWithin(t, time.Second)
 		w.until(func() bool { return w.leads(back.id, "t") }, "return of the leadership")
@@ -506,7 +510,7 @@ func TestANodeWithManyIdlePartitionsStopsOnTime(t *testing.T) {
 	}
 	s := stopped.stop()
 	began := w.k.Now()
-	w.until(func() bool { return stopped.service() == engine.ServiceEnded }, "end of the service")
+	w.until(func() bool { return stopped.service() == readiness.Ended }, "end of the service")
 	took := time.Duration(w.k.Now() - began)
 	if sets := other.inSyncSetsWith(stopped); took > 3*time.Second || sets > 0 {
 		t.Errorf("after %v, the node is in %d sets", took, sets)

@@ -24,7 +24,7 @@ type staging struct {
 // Stage implements replica.Host.
 func (n *Node) Stage(r *replica.Replica, ref ship.Ref, from env.NodeID, done func(*replica.Staged, error)) {
 	p := n.byGroup[r.Group()]
-	if n.awaitsMetadata() && r.Group() != metadataGroup {
+	if n.readiness.AwaitsMetadata() && r.Group() != metadataGroup {
 		n.env.Clock.Post(func() { done(nil, ship.ErrBusy) })
 		return
 	}
@@ -46,19 +46,6 @@ func (n *Node) Stage(r *replica.Replica, ref ship.Ref, from env.NodeID, done fun
 			done(&replica.Staged{Manifest: s.Manifest, Source: s, Discard: func() { s.Discard(nil) }, Complete: s.Complete}, nil)
 		}
 	})
-}
-
-// awaitsMetadata reports whether the snapshots of partitions have to wait, because a node that has started cannot serve
-// any client until it has the metadata. They do not wait for metadata that does not come, because their groups may need
-// the replicas of this node.
-func (n *Node) awaitsMetadata() bool {
-	c := &n.knows.catchUp
-	now := n.env.Clock.Monotonic()
-	if n.managed == nil || c.listed {
-		return false
-	}
-	advances := n.metadataLags(now-leaderlessAfter) && now-c.stall.since < leaderlessAfter
-	return advances || now-n.service.began < n.transferTimeout()
 }
 
 // cleanAtOnce is the largest number of directories that cleanStaged cleans in one call.

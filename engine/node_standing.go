@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
 // Raft lets any replica with a complete log win an election, but a leader is of no use to clients that cannot find it,
@@ -107,7 +108,7 @@ func (p *partition) bestSuccessor(avoid func(env.NodeID) bool) standing {
 // yieldLeadership hands over each partition that a node with a better standing can lead. It is called at each tick.
 func (n *Node) yieldLeadership(now time.Duration) {
 	h := &n.handing
-	if n.service.state >= ServiceRemoved || !n.othersStandBetter(now) {
+	if n.readiness.State() >= readiness.Removed || !n.othersStandBetter(now) {
 		h.worseSince = 0
 		return
 	}

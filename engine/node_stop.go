@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/replica"
 )
 
@@ -17,7 +18,7 @@ func (n *Node) Kill() {
 
 func (n *Node) kill() {
 	n.stopped = true
-	n.service.enter(ServiceEnded, n.env.Clock.Monotonic())
+	n.readiness.Enter(readiness.Ended)
 	n.killPartitions()
 	if n.ship != nil {
 		n.ship.Close()
@@ -50,11 +51,13 @@ func (n *Node) Stop(done func(error)) {
 		n.env.Clock.Post(func() { n.end(nil) })
 		return
 	}
-	n.enter(ServiceStopping)
+	n.readiness.Enter(readiness.Stopping)
+	n.publishState()
 	n.tasks.Go("hand over", func(t *env.Task) {
 		handedOver := n.handOver(t)
 		if n.leavesAtStop() {
-			n.enter(ServiceLeaving)
+			n.readiness.Enter(readiness.Leaving)
+			n.publishState()
 			n.leaveInSyncSets(t, handedOver)
 		}
 		n.retire()
@@ -64,8 +67,7 @@ func (n *Node) Stop(done func(error)) {
 // retire refuses all further requests and closes everything. The other nodes learn at once that this
 // one serves no Kafka clients any more.
 func (n *Node) retire() {
-	wasOpen := n.service.open
-	n.service.enter(ServiceEnded, n.env.Clock.Monotonic())
+	n.readiness.Enter(readiness.Ended)
 	n.announcing.told = n.ownService()
 	n.announceToAll()
 	n.tick.Stop()
@@ -85,7 +87,7 @@ func (n *Node) retire() {
 		n.managed.failElections()
 		n.managed.reviewLeaderWaits() // answers all of them, because the node is not ready any more
 	}
-	n.tellPort(wasOpen)
+	n.tellPort()
 	n.tasks.Go("stop", func(t *env.Task) {
 		if err := n.closeMarks(t); err != nil {
 			n.fail(err) // as after any failed write or sync, the node writes nothing more

@@ -35,7 +35,7 @@ func (n *Node) onTick() {
 	}
 	now := n.env.Clock.Monotonic()
 	n.peers.Tick(n.members(), now)
-	n.reviewService()
+	n.readiness.Review()
 	n.reviewSplit(now)
 	if n.announcing.next.passed(now, peers.FrequentEvery) {
 		n.announceToAll()

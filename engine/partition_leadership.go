@@ -210,7 +210,7 @@ func (m *managed) transferToPreferred(now time.Duration) {
 // the cluster but still runs. Clients do not get the address of such a node any more, and the node
 // receives no changes of the metadata, such as new target replicas.
 func (m *managed) stopLeadingIfRemoved(now time.Duration) {
-	if !m.n.wasRemoved() && !m.seemsRemoved(now) {
+	if !m.n.isGone(m.n.cfg.Node) && !m.seemsRemoved(now) {
 		return
 	}
 	for _, p := range m.n.replicated {

@@ -124,7 +124,7 @@ func (p *partition) checkParts() (err error) {
 // of the journal, the transfers, the table of peers, the replicas and their logs. It is a hook for tests, which the
 // simulator calls often.
 func (n *Node) Check() error {
-	if err := n.service.misstep; err != nil {
+	if err := n.readiness.Check(); err != nil {
 		return fmt.Errorf("engine: %w", err)
 	}
 	if n.Ready() {

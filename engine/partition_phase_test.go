@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
 func TestAnInvalidPartitionIsFound(t *testing.T) {
@@ -37,7 +39,7 @@ func TestAnInvalidPartitionIsFound(t *testing.T) {
 			if c.found != "" && (err == nil || !strings.Contains(err.Error(), c.found)) {
 				t.Fatalf("got %v, want %q", err, c.found)
 			}
-			n := &Node{replicated: []*partition{p}}
+			n := &Node{replicated: []*partition{p}, readiness: new(readiness.Tracker)}
 			if (n.Check() == nil) != (c.found == "") {
 				t.Errorf("the node's check returns %v", n.Check())
 			}

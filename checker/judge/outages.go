@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster/view"
 	"github.com/lockstep-log/lockstep/sim/schedule"
@@ -327,8 +328,7 @@ func (c *Outages) createsLater(r *view.Replica) bool {
 	if !c.Schedule.Managed || r.Group.IsMetadata || !h.Serves() || h.Process.Node.Replica(r.Group.ID) != nil {
 		return false
 	}
-	state, _ := h.Process.Node.Service()
-	return state == engine.ServiceLearning
+	return h.Process.Node.State() == readiness.Learning
 }
 
 // electorate reports whether the replicas in `chosen` can elect a leader, alone or together with

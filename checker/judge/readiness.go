@@ -10,12 +10,13 @@ import (
 	"github.com/lockstep-log/lockstep/checker/excuse"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/journal"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster/view"
 	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
-// oracleReadiness is the oracle for engine.Node.CatchingUp. The oracle convergence demands that every node is
+// oracleReadiness is the oracle for package readiness. The oracle convergence demands that every node is
 // ready in the end.
 var oracleReadiness = runs.Declare(runs.SubjectOf(checker.RecoveredState), checker.Oracle{
 	Name: "readiness",
@@ -41,11 +42,11 @@ var (
 // Readiness is the state of the oracle readiness.
 type Readiness struct {
 	*Judge
-	processes perProcess[readiness]
+	processes perProcess[startup]
 }
 
-// readiness is what the oracle knows about a process.
-type readiness struct {
+// startup is what the oracle knows about a process.
+type startup struct {
 	since sim.Time // when the process was first seen to serve; 0 before
 	ready bool
 	open  bool // its port for Kafka clients
@@ -139,7 +140,7 @@ func (c *Readiness) judgePort(h *view.Host) {
 	if !closed {
 		return
 	}
-	if state, _ := h.Process.Node.Service(); state < engine.ServiceRemoved {
+	if state := h.Process.Node.State(); state < readiness.Removed {
 		c.found.Rule(oracleReadiness, fmt.Sprintf("node %d has closed its Kafka port in the state %q", h.ID, state))
 	}
 }

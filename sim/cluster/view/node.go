@@ -13,12 +13,14 @@ import (
 	"github.com/lockstep-log/lockstep/engine/memstate"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
+	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // Node is what can be read of a node. Where a method has the name of one of engine.Node, it returns the same.
 type Node struct {
 	reader
+	readinessReader
 	node *engine.Node
 }
 
@@ -26,10 +28,8 @@ type reader interface {
 	Ready() bool
 	Mends() bool
 	KnowsCluster() bool
-	Service() (engine.Service, string)
 	EveryNodeKnows(announce.Feature) bool
 	Check() error
-	CatchingUp() string
 	Status(env.GroupID) engine.PartitionStatus
 	Metadata(topics []string) engine.MetadataResponse
 	Bounds() []engine.Bound
@@ -37,8 +37,14 @@ type reader interface {
 	Cluster() *metadata.State
 }
 
+// readinessReader is what can be read of a readiness.Tracker.
+type readinessReader interface {
+	State() readiness.State
+	CatchingUp() string
+}
+
 // NodeOf returns what can be read of n.
-func NodeOf(n *engine.Node) *Node { return &Node{n, n} }
+func NodeOf(n *engine.Node) *Node { return &Node{n, n.Readiness(), n} }
 
 // Raft is what can be read of a replica.Replica.
 type Raft interface {
