@@ -44,8 +44,6 @@ func explain(text []byte, err error) error {
 			return fmt.Errorf("line %d starts with a tab, which YAML does not allow; indent it with spaces", number)
 		case strings.ContainsFunc(line, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsSpace(r) }):
 			return fmt.Errorf("line %d contains a no-break space, which often comes from text copied from a web page; replace it with a plain space", number)
-		case strings.HasPrefix(line, "```"):
-			return fmt.Errorf("line %d is Markdown, not YAML; remove the lines that start with ```", number)
 		case m != nil:
 			return fmt.Errorf("line %d: put the address in quotes, because %s has another meaning in YAML: %s: %q", number, m[2][:1], m[1], m[2])
 		}

@@ -159,7 +159,7 @@ func ParseSecret(name string, b []byte) (string, error) {
 	switch b = bytes.TrimSpace(b); {
 	case len(b) == 0:
 		return "", inputf("%s: there is no password in it", name)
-	case bytes.ContainsAny(b, "\r\n\x00"):
+	case bytes.ContainsAny(b, "\r\n"):
 		return "", inputf("%s: a password must be a single line", name)
 	}
 	return string(b), nil

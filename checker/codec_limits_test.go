@@ -23,6 +23,9 @@ func TestAnEndlessFileIsNoHistory(t *testing.T) {
 	if _, err := ReadHistory(endless(0)); !errors.Is(err, ErrFormat) {
 		t.Errorf("zeros: got %v", err)
 	}
+	if _, err := ReadHistory(endless('x')); !errors.Is(err, ErrFormat) {
+		t.Errorf("one line: got %v", err)
+	}
 	if _, err := ReadHistory(endless('\n')); err == nil || !strings.Contains(err.Error(), "blank lines") {
 		t.Errorf("blank lines: got %v", err)
 	}

@@ -26,8 +26,8 @@ var (
 )
 
 // ReadHistory reads a history and validates it. An unknown field and a missing end record are
-// errors. Blank lines, quoted numbers, UTF-16 and UTF-32 are accepted, because editors and scripts
-// may write them.
+// errors. Blank lines, quoted numbers and UTF-16 with a byte-order mark are accepted, because editors
+// and scripts may write them.
 func ReadHistory(r io.Reader) (*History, error) {
 	d := &decoder{in: bufio.NewScanner(input.NewReader(r)), h: &History{}}
 	d.in.Buffer(make([]byte, 0, 1<<16), maxLineBytes)
@@ -95,7 +95,9 @@ func (d *decoder) scanned() bool {
 // unread returns the error for a line that cannot be read.
 func (d *decoder) unread(err error) error {
 	switch {
-	case errors.Is(err, input.ErrEncoding): // err already has the number of the line
+	case errors.Is(err, input.ErrEncoding) && d.lines == 0: // err already has the number of the line
+		return fmt.Errorf("%w: %w", ErrFormat, err)
+	case errors.Is(err, input.ErrEncoding):
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
 	case errors.Is(err, bufio.ErrTooLong) && d.lines == 0:
 		return fmt.Errorf("line %d: %w: longer than %d bytes; give the file that `--history` wrote",
@@ -171,7 +173,7 @@ func decode[T any](b []byte) (v T, err error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&v); err != nil {
-		return v, input.Unfit(b, err)
+		return v, err
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
 		return v, errors.New("more than one object in the line")

@@ -122,7 +122,6 @@ func TestHistoryAsPeopleSaveIt(t *testing.T) {
 		"blank lines":       "\n" + strings.ReplaceAll(text, "\n", "\n \n\n"),
 		"no last line end":  strings.TrimSuffix(text, "\n"),
 		"quoted numbers":    regexp.MustCompile(`"(call|offset|version|minIsr|appliedIndex|lines)":(\d+)`).ReplaceAllString(text, `"$1":"$2"`),
-		"fractions":         regexp.MustCompile(`"(call|offset|lines)":(\d+)`).ReplaceAllString(text, `"$1":$2.0`),
 		"a plain seed":      strings.Replace(text, `"seed":"9223372036854775809"`, `"seed":9223372036854775809`, 1),
 		"plain numbers":     regexp.MustCompile(`"(sum|fingerprint)":"(\d+)"`).ReplaceAllString(text, `"$1":$2`),
 	} {
@@ -164,7 +163,10 @@ func TestCodecRefuses(t *testing.T) {
 		{"no end", strings.Join(lines[:n-1], ""), checker.ErrTruncated, "record the run again"},
 		{"cut in a line", good[:len(good)-len(lines[n-1])-9], checker.ErrTruncated, "cut off"},
 		{"a line missing", strings.Join(append(append([]string(nil), lines[:3]...), lines[4:]...), ""), checker.ErrMalformed, "counts"},
-		{"unknown field", edit(1, `"id"`, `"idd"`), checker.ErrMalformed, "line 2: malformed history: unknown field"},
+		{
+			"unknown field", edit(1, `"id"`, `"idd"`), checker.ErrMalformed,
+			"line 2: malformed history: json: unknown field",
+		},
 		{"unknown kind", edit(2, `"produce"`, `"produced"`), checker.ErrMalformed, `unknown operation kind "produced"`},
 		{"two records in a line", edit(2, `{"op":`, `{"end":{"lines":0},"op":`), checker.ErrMalformed, "one record"},
 		{"two objects in a line", edit(2, "}\n", "} {}\n"), checker.ErrMalformed, "more than one"},

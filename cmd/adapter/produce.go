@@ -51,8 +51,8 @@ func produceCommand() *cobra.Command {
 		Long: `Append the lines of standard input to a topic, each line as a record.
 
 A line is sent byte for byte, without its line ending, with three exceptions:
-text in UTF-16 or UTF-32 with a byte-order mark is sent as UTF-8, the byte-order
-mark itself is removed, and so is the carriage return of a Windows line ending.
+text in UTF-16 with a byte-order mark is sent as UTF-8, the byte-order mark
+itself is removed, and so is the carriage return of a Windows line ending.
 The command reports such changes at the end. With --raw, it changes nothing.
 
 Lines that are waiting are sent together, one batch at a time. If the outcome of

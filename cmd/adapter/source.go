@@ -10,7 +10,8 @@ import (
 	"sync/atomic"
 	"unicode/utf8"
 
-	"github.com/lockstep-log/lockstep/internal/input"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // inputLines splits the input of the command produce into lines. It also counts the lines that it
@@ -26,7 +27,7 @@ type inputLines struct {
 	returns  atomic.Int64 // lines from which a carriage return was removed
 	damaged  atomic.Int64 // lines with an invalid character, which was replaced
 	foreign  atomic.Int64 // lines that are not UTF-8, and were sent unchanged
-	suspect  atomic.Bool  // the first line looks like UTF-16 without a byte-order mark
+	zeros    atomic.Int64 // lines with a zero byte, which were sent unchanged
 }
 
 // readLines reads lines in a goroutine, ahead of the sender. So the sender can see which lines are
@@ -43,7 +44,7 @@ func readLines(ctx context.Context, in io.Reader, raw bool, ahead, maxBytes int)
 
 func (t *inputLines) scan(ctx context.Context, in io.Reader) error {
 	if !t.raw {
-		in, t.encoding = input.Unmark(in)
+		in, t.encoding = unmark(in)
 	}
 	s := bufio.NewScanner(in)
 	s.Buffer(nil, t.maxBytes+2) // 2 more bytes for the line ending
@@ -51,6 +52,10 @@ func (t *inputLines) scan(ctx context.Context, in io.Reader) error {
 	for s.Scan() {
 		t.read++
 		line := t.clean(s.Bytes())
+		if t.read == 1 && t.encoding == "UTF-16" && bytes.HasPrefix(line, []byte{0}) {
+			// The little-endian mark of UTF-32 is that of UTF-16 and a zero.
+			return usage{errors.New("the input is in UTF-32; convert it to UTF-8, or send it unchanged with --raw")}
+		}
 		if len(line) > t.maxBytes {
 			return t.tooLong(t.read)
 		}
@@ -67,6 +72,24 @@ func (t *inputLines) scan(ctx context.Context, in io.Reader) error {
 		return fmt.Errorf("standard input, after line %d: %w", t.read, err)
 	}
 	return nil
+}
+
+// unmark decodes a text that begins with a byte-order mark, and names its encoding. Other input stays as it is, because
+// records need not be text.
+func unmark(in io.Reader) (text io.Reader, encoding string) {
+	b := bufio.NewReader(in)
+	// The decoder waits for three bytes, but a line from a terminal may be shorter. No mark begins below 0xEF.
+	if first, err := b.Peek(1); err != nil || first[0] < 0xEF {
+		return b, ""
+	}
+	mark, _ := b.Peek(3) // fewer bytes are no mistake
+	switch {
+	case bytes.HasPrefix(mark, []byte("\ufeff")):
+		encoding = "UTF-8"
+	case bytes.HasPrefix(mark, []byte("\xff\xfe")), bytes.HasPrefix(mark, []byte("\xfe\xff")):
+		encoding = "UTF-16"
+	}
+	return transform.NewReader(b, unicode.BOMOverride(transform.Nop)), encoding
 }
 
 func (t *inputLines) tooLong(line int) error {
@@ -98,25 +121,14 @@ func (t *inputLines) clean(line []byte) []byte {
 		t.returns.Add(1)
 	}
 	switch {
-	case t.encoding != "" && t.encoding != "UTF-8" && bytes.ContainsRune(line, '\uFFFD'):
+	case t.encoding == "UTF-16" && bytes.ContainsRune(line, '\uFFFD'):
 		t.damaged.Add(1)
-	case t.read == 1 && t.encoding == "" && likeUTF16(line, ended):
-		t.suspect.Store(true)
 	case !utf8.Valid(line):
 		t.foreign.Add(1)
+	case bytes.IndexByte(line, 0) >= 0:
+		t.zeros.Add(1)
 	}
 	return line
-}
-
-// likeUTF16 reports whether the first line of the input seems to be text in UTF-16. There, a Latin
-// character has one zero byte. The first or the last character of the line may be the only Latin one.
-// A line feed also has a zero byte. In big-endian text, it is the last byte of the line. The parameter
-// `ended` is true if a line feed follows the line.
-func likeUTF16(line []byte, ended bool) bool {
-	if len(line) < 2 {
-		return false
-	}
-	return bytes.Count(line, []byte{0}) >= len(line)/2 || (line[0] == 0) != (line[1] == 0) || ended && line[len(line)-1] == 0
 }
 
 // changes describes how the lines that were sent differ from the input.
@@ -125,8 +137,8 @@ func (t *inputLines) changes() (all []string) {
 	if t == nil {
 		return nil
 	}
-	if t.suspect.Load() {
-		report("the lines contain zero bytes, like UTF-16 without a byte-order mark; they were sent unchanged")
+	if n := t.zeros.Load(); n > 0 {
+		report("with zero bytes, like UTF-16 without a byte-order mark, sent unchanged: %s", plural(int(n), "line"))
 	}
 	if n := t.foreign.Load(); n > 0 {
 		report("not UTF-8, sent unchanged: %s", plural(int(n), "line"))

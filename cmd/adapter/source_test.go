@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"runtime"
 	"slices"
 	"strings"
@@ -19,18 +20,20 @@ func TestLinesAreKeptOrTheChangeIsReported(t *testing.T) {
 		"no last line end":    {"a\nb", []string{"a", "b"}, nil, nil},
 		"blank last lines":    {"a\n\n\n", []string{"a", "", ""}, nil, nil},
 		"Windows":             {"a\r\nb\r\r\nc\r", []string{"a", "b\r", "c\r"}, []string{"at the end of 2 lines"}, []string{"a\r", "b\r\r", "c\r"}},
-		"not UTF-8":           {"\xe4\xff\n\x00\x01\x02\n", []string{"\xe4\xff", "\x00\x01\x02"}, []string{"sent unchanged: 1 line"}, nil},
 		"byte-order mark":     {"\ufeffa\n", []string{"a"}, []string{"byte-order mark"}, []string{"\ufeffa"}},
 		"UTF-16":              {"\xff\xfeh\x00\xe4\x00\n\x00b\x00", []string{"hä", "b"}, []string{"the text is UTF-16"}, []string{"\xff\xfeh\x00\xe4\x00", "\x00b\x00"}},
 		"half a character":    {"\xff\xfe\x00\xd8\n\x00", []string{"\ufffd"}, []string{"UTF-16", "1 line contained invalid characters"}, []string{"\xff\xfe\x00\xd8", "\x00"}},
 		"UTF-16, not marked":  {"h\x00i\x00\n\x00", []string{"h\x00i\x00", "\x00"}, []string{"UTF-16 without a byte-order mark"}, nil},
-		"little-endian":       {"#\x00bc\n\x00", []string{"#\x00bc", "\x00"}, []string{"UTF-16 without a byte-order mark"}, nil},
-		"Latin at the end":    {"bc#\x00\n\x00", []string{"bc#\x00", "\x00"}, []string{"UTF-16 without a byte-order mark"}, nil},
-		"big-endian":          {"cbcb\x00\ncb", []string{"cbcb\x00", "cb"}, []string{"UTF-16 without a byte-order mark"}, nil},
-		"zeros as separators": {"key\x00value\nlast\x00", []string{"key\x00value", "last\x00"}, nil, nil},
-		"one name":            {"name\x00", []string{"name\x00"}, nil, nil},
 		"a mark further down": {"a\n\ufeffb\n", []string{"a", "\ufeffb"}, nil, nil},
 		"nothing":             {"", nil, nil, nil},
+
+		"not UTF-8": {
+			"\xe4\xff\n\x00\x01\x02\n",
+			[]string{"\xe4\xff", "\x00\x01\x02"},
+			[]string{"zero bytes", "not UTF-8, sent unchanged: 1 line"},
+			nil,
+		},
+		"zeros as separators": {"k\x00v\nlast\x00", []string{"k\x00v", "last\x00"}, []string{"2 lines"}, nil},
 	} {
 		read := func(raw bool) ([]string, *inputLines) {
 			s := readLines(t.Context(), strings.NewReader(test.in), raw, 1, 100)
@@ -55,6 +58,33 @@ func TestLinesAreKeptOrTheChangeIsReported(t *testing.T) {
 		if got, s := read(true); !slices.Equal(got, want) || s.changes() != nil {
 			t.Errorf("%s, raw: got %q, want %q", name, got, want)
 		}
+	}
+}
+
+func TestUTF32IsNotTakenForUTF16(t *testing.T) {
+	s := readLines(t.Context(), strings.NewReader("\xff\xfe\x00\x00a\x00\x00\x00\n\x00\x00\x00"), false, 1, 100)
+	for line := range s.lines {
+		t.Errorf("%q was sent", line)
+	}
+	if s.failed == nil || !strings.Contains(s.failed.Error(), "UTF-32") {
+		t.Errorf("got %v", s.failed)
+	}
+}
+
+// TestAShortLineIsNotHeldBack checks that a line from a terminal is read without waiting for the next one.
+func TestAShortLineIsNotHeldBack(t *testing.T) {
+	for _, typed := range []string{"", "x"} {
+		synctest.Test(t, func(t *testing.T) {
+			in, out := io.Pipe()
+			s := readLines(t.Context(), in, false, 1, 100)
+			if _, err := io.WriteString(out, typed+"\n"); err != nil {
+				t.Fatal(err)
+			}
+			if line := <-s.lines; string(line) != typed {
+				t.Errorf("got %q, want %q", line, typed)
+			}
+			_ = out.Close() // closing a pipe cannot fail
+		})
 	}
 }
 

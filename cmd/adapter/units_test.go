@@ -57,7 +57,7 @@ func TestSettings(t *testing.T) {
 		"segment.bytes=8M":                    "could mean 8MiB or 8MB",
 		"segment.bytes=1.5":                   `"1.5" is no size`,
 		"retention.ms=1500us":                 "not a whole number of milliseconds",
-		"min.insync.replicas=1.5":             "1.5 is no whole number",
+		"min.insync.replicas=1.5":             `"1.5" is no whole number`,
 		"foo=7d":                              `topics have no setting "foo": the settings are cleanup.policy`,
 		"segment.bytes=forever":               "segment.bytes",
 		"cleanup.policy=forever":              "give delete, compact or compact,delete",

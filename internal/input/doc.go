@@ -1,8 +1,8 @@
 // Package input parses what people write into files and on command lines. All code that parses such
 // input uses this package, so that all formats accept the same spellings:
 //
-//   - Text in UTF-8, UTF-16 or UTF-32, with or without a byte-order mark, with the line endings of
-//     any system: NewReader and Text.
+//   - Text in UTF-8, or in UTF-16 with a byte-order mark, with the line endings of any system:
+//     NewReader and Text.
 //   - Whole numbers, sizes such as 8MiB and times such as 7d: Int, Uint, Size and Duration. In
 //     JSON, such a value may be quoted even if the field needs a number.
 //   - Paths that begin with ~, which a shell does not expand in a file or after "=": Path.

@@ -64,7 +64,8 @@ func TestALargeWrongDocumentIsRefusedByItsHead(t *testing.T) {
 		{"", "[", "does not begin with {"},
 		{"", " ", "does not begin with {"},
 		{`{"lines":`, "[", "depth"},
-		{`{"lines":[`, "\x00", "invalid character"},
+		{`{"lines":[`, "x", "invalid character"},
+		{`{"lines":[`, "\x00", "zero bytes"},
 		{`{"time":"`, "x", `unknown field "time"`},
 		{"", `{"title":"a"}` + "\n", "text follows"},
 	} {

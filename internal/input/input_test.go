@@ -1,7 +1,6 @@
 package input_test
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -16,6 +15,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/encoding/unicode/utf32"
 
@@ -36,10 +36,8 @@ func encoded(t testing.TB, text string) map[string]string {
 	}{
 		{"UTF-16LE", unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder().String},
 		{"UTF-16BE", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String},
-		{"UTF-32LE", utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM).NewEncoder().String},
-		{"UTF-32BE", utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM).NewEncoder().String},
 	} {
-		for kind, text := range map[string]string{"": text, ", marked": "\ufeff" + text, ", marked, Windows": "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
+		for kind, text := range map[string]string{"": all["marked"], ", Windows": "\ufeff" + all["Windows"]} {
 			b, err := e.encode(text)
 			if err != nil {
 				t.Fatal(err)
@@ -68,80 +66,91 @@ func TestTextIsTheSameHoweverItIsSaved(t *testing.T) {
 	}
 }
 
-func TestTextThatIsNoneNamesTheLine(t *testing.T) {
-	for text, want := range map[string]string{
-		"a: 1\r\nb: gr\xf6\xdfe\n":   "line 2: not UTF-8 text: it holds the byte 0xF6; save the file as UTF-8",
-		"\xff\xfea\x00\n\x00b\x00\n": "line 2: not UTF-8 text: a character is damaged", // the last character is incomplete
-		"\xef\xbb\xbfok\n\n\x80":     "line 3: not UTF-8",
-		"\xff\xfea\x00\x00\xd8b\x00": "line 1: not UTF-8", // one half of a surrogate pair
-		// UTF-16 without a mark: "#" and a character above U+00FF. Without the error, "#换" would be read as "#\x00bc".
-		"#\x00bc":          "line 1: not UTF-8 text: it looks like UTF-16 without a byte-order mark; save the file as UTF-8",
-		"\x00#cb\x00\n":    "line 1: not UTF-8 text: it looks like UTF-16",
-		"#\x00\x000\n\x00": "line 1: not UTF-8 text: it looks like UTF-16", // "#" and an ideographic space
-	} {
-		if _, err := input.Text([]byte(text)); !errors.Is(err, input.ErrEncoding) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", text, err, want)
-		}
+func TestOtherEncodingsAreRefusedWithTheLineAndTheCause(t *testing.T) {
+	const invalid = "not UTF-8 text: it is damaged or has another encoding, such as Latin-1; save the file as UTF-8"
+	const zeros = "not UTF-8 text: it has zero bytes, like UTF-16 without a byte-order mark or UTF-32; save the file"
+	cases := map[string]string{
+		"a: 1\r\nb: gr\xf6\xdfe\n":                "line 2: " + invalid,
+		"\ufeffok\n\n\x80":                        "line 3: " + invalid,
+		"cut in a letter: \xc3":                   "line 1: " + invalid,
+		strings.Repeat("ä\r\n", 9999) + "gr\xfcn": "line 10000: " + invalid,
+		"#\x00bc":       "line 1: " + zeros, // "#换" in UTF-16
+		"a\nb\x00\nc\n": "line 2: " + zeros,
 	}
-}
-
-// TestUnmarkDoesNotWaitForMore checks that a line typed on a terminal is read at once, without
-// waiting for more input.
-func TestUnmarkDoesNotWaitForMore(t *testing.T) {
-	for _, typed := range []string{"\n", "x\n", "\xff\n"} {
-		in, out := io.Pipe()
-		go func() { _, _ = out.Write([]byte(typed)) }()
-		text, name := input.Unmark(in)
-		line, err := bufio.NewReader(text).ReadString('\n')
-		if line != typed || name != "" || err != nil {
-			t.Errorf("%q: got %q, %q, %v", typed, line, name, err)
+	for _, e := range []encoding.Encoding{
+		unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM), utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM),
+		utf32.UTF32(utf32.LittleEndian, utf32.UseBOM), utf32.UTF32(utf32.BigEndian, utf32.UseBOM),
+	} {
+		text, err := e.NewEncoder().String(sample)
+		if err != nil {
+			t.Fatal(err)
 		}
-		_ = in.Close()
+		cases[text] = "line 1: " + zeros
+	}
+	for text, want := range cases {
+		for _, in := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
+			r := input.NewReader(in)
+			for range 2 { // the error must last
+				_, err := io.ReadAll(r)
+				if !errors.Is(err, input.ErrEncoding) || !strings.HasPrefix(err.Error(), want) {
+					t.Errorf("%.40q: %v, want %q", text, err, want)
+				}
+			}
+		}
 	}
 }
 
 func TestNumbers(t *testing.T) {
 	for text, want := range map[string]int64{
-		"0": 0, "7": 7, " 7 ": 7, "-1": -1, "+3": 3, "1_000": 1000, "3.0": 3, "1e6": 1e6, "2.5e1": 25,
-		"0x10": 16, "0o17": 15, "0b11": 3, "-0x10": -16, "007": 7, "08": 8, "2147483647": math.MaxInt32, "-2147483648": math.MinInt32,
+		"0": 0, "7": 7, " 7 ": 7, "-1": -1, "+3": 3, "1_000": 1000, "007": 7, "08": 8,
+		"0x10": 16, "0o17": 15, "0b11": 3, "-0x10": -16, "2147483647": math.MaxInt32, "-2147483648": math.MinInt32,
 	} {
 		if got, err := input.Int(text, 32); err != nil || got != want {
 			t.Errorf("%q: got %d, %v, want %d", text, got, err, want)
 		}
+		if got, err := input.Uint(text, 32); (err != nil) != (want < 0) || got != uint64(max(want, 0)) {
+			t.Errorf("%q without a sign: got %d, %v", text, got, err)
+		}
 	}
-	for text, want := range map[string]string{
-		"": "no whole number", "1.5": "no whole number", "1,000": "no whole number", "seven": "no whole number", "1e-1": "no whole number",
-		"2147483648": "largest number here is 2147483647", "1e99": "largest", "010": "octal", "0x": "no whole number",
-		strings.Repeat("9", 1000): "no whole number",
+	for want, texts := range map[string][]string{
+		"no whole number":           {"", "1.5", "3.0", "1,000", "seven", "1e6", "0x"},
+		"limit here is 2147483647":  {"2147483648", strings.Repeat("9", 1000)},
+		"limit here is -2147483648": {"-2147483649"},
+		"octal":                     {"010", "-010", "0_10"},
 	} {
-		if got, err := input.Int(text, 32); err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 200 {
-			t.Errorf("%q: got %d, %v, want %q", text, got, err, want)
+		for _, text := range texts {
+			got, err := input.Int(text, 32)
+			if err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 200 {
+				t.Errorf("%q: got %d, %v, want %q", text, got, err, want)
+			}
 		}
 	}
 	if got, err := input.Uint("18446744073709551615", 64); err != nil || got != math.MaxUint64 {
 		t.Errorf("got %d, %v", got, err)
 	}
-	for _, text := range []string{"-1", "18446744073709551616"} {
-		if got, err := input.Uint(text, 64); err == nil {
-			t.Errorf("%s: got %d", text, got)
-		}
+	if got, err := input.Uint("18446744073709551616", 64); err == nil {
+		t.Errorf("2^64: got %d", got)
 	}
 }
 
 func TestSizes(t *testing.T) {
 	for text, want := range map[string]int64{
-		"0": 0, "65536": 65536, "-1": -1, "8MiB": 8 << 20, "8 MB": 8e6, "8mib": 8 << 20, "1.5 GiB": 3 << 29, "64Ki": 64 << 10, "10 bytes": 10, "7B": 7,
+		"0": 0, "65536": 65536, "-1": -1, "8MiB": 8 << 20, "8 MB": 8e6, "8mib": 8 << 20, "1.5 GiB": 3 << 29,
+		"64Ki": 64 << 10, "7B": 7, "8.2MB": 8_200_000, ".5KiB": 512, "0.3KiB": 307, "010MiB": 10 << 20,
 	} {
 		if got, err := input.Size(text); err != nil || got != want {
 			t.Errorf("%q: got %d, %v, want %d", text, got, err, want)
 		}
 	}
-	for text, want := range map[string]string{
-		"8M": "8MiB or 8MB", "1.5": "no size", "8 potatoes": "no size", "0.3KiB": "no size", "9999999TiB": "no size", "": "no size", "1GB2": "no size",
-		"99999999999999999999": "too large",
+	for want, texts := range map[string][]string{
+		"8MiB or 8MB": {"8M", "8 m"},
+		"no size":     {"", "1.5", "010", "1,5GB", "8 potatoes", "1GB2", "9999999TiB", "99999999999999999999"},
 	} {
-		if got, err := input.Size(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: got %d, %v, want %q", text, got, err, want)
+		for _, text := range texts {
+			if got, err := input.Size(text); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%q: got %d, %v, want %q", text, got, err, want)
+			}
 		}
 	}
 }
@@ -149,14 +158,19 @@ func TestSizes(t *testing.T) {
 func TestDurations(t *testing.T) {
 	const day = 24 * time.Hour
 	for text, want := range map[string]time.Duration{
-		"0": 0, "50ms": 50 * time.Millisecond, "10 s": 10 * time.Second, "7d": 7 * day, "1w": 7 * day, "1d12h": 36 * time.Hour, "1h 30m": 90 * time.Minute,
-		"1.5h": 90 * time.Minute, "-5s": -5 * time.Second, "2 days": 2 * day, "168h0m0s": 7 * day, "1µs": time.Microsecond, "0s": 0,
+		"0": 0, "0s": 0, "50ms": 50 * time.Millisecond, "10 s": 10 * time.Second, "1µs": time.Microsecond,
+		"7d": 7 * day, "1w": 7 * day, "1d12h": 36 * time.Hour, "1h 30m": 90 * time.Minute, "168h0m0s": 7 * day,
+		"1.5h": 90 * time.Minute, "8.2s": 8200 * time.Millisecond, "-5s": -5 * time.Second,
+		"1 day": day, "2 days": 2 * day, "5 min": 5 * time.Minute,
 	} {
 		if got, err := input.Duration(text); err != nil || got != want {
 			t.Errorf("%q: got %v, %v, want %v", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "20", "1x", "s", "-", "--5s", "1s5", "0.1ns", "9999999999d", "300y", "106751d106751d"} {
+	for _, text := range []string{
+		"", "20", "1x", "s", "-", "--5s", "1s5", "1 5s", "1,5s", "1M", "1 mins", "1 m s",
+		"9999999999d", "300y", "106751d106751d",
+	} {
 		if got, err := input.Duration(text); err == nil || !strings.Contains(err.Error(), "7d") {
 			t.Errorf("%q: got %v, %v", text, got, err)
 		}
@@ -245,7 +259,7 @@ func (n *named) UnmarshalText([]byte) error { *n = 1; return nil }
 func TestJSONSpellsNumbers(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"count": "3", "seed":"18446744073709551615"}`:       `{"count": 3, "seed":18446744073709551615}`,
-		`{"count":3.0,"forNs": "10s" , "logBytes":"8 MiB"}`:   `{"count":3,"forNs": 10000000000 , "logBytes":8388608}`,
+		`{"count":"3","forNs": "10s" , "logBytes":"8 MiB"}`:   `{"count":3,"forNs": 10000000000 , "logBytes":8388608}`,
 		`{"on":"true","name":"3","kind":"3","sum":5}`:         `{"on":true,"name":"3","kind":"3","sum":"5"}`,
 		"{\"set\":[\"1\",\n2],\"next\":{\"count\":\"4\"}}":    "{\"set\":[1,\n2],\"next\":{\"count\":4}}",
 		`{"count":"1.5","seed":-1,"other":"3","strange":"3"}`: `{"count":"1.5","seed":-1,"other":"3","strange":"3"}`,
@@ -270,9 +284,9 @@ func FuzzInput(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		clean, err := input.Text(b)
-		if err == nil {
-			if again, err := input.Text(clean); utf8.Valid(clean) == false || err == nil && len(clean) > 4 && !strings.Contains(string(clean[:4]), "\x00") && !strings.HasPrefix(string(clean), "\ufeff") && string(again) != string(clean) {
-				t.Errorf("%q became %q and then %q", b, clean, again)
+		if err == nil && !bytes.HasPrefix(clean, []byte("\ufeff")) {
+			if again, err := input.Text(clean); !utf8.Valid(clean) || err != nil || !bytes.Equal(again, clean) {
+				t.Errorf("%q became %q and then %q, %v", b, clean, again, err)
 			}
 		}
 		if n, err := input.Size(string(b)); err == nil && n < 0 && !strings.Contains(string(b), "-") {

@@ -54,7 +54,7 @@ func truth(text string) (string, error) {
 }
 
 // JSON rewrites the numbers and booleans of a document so that encoding/json can decode them into
-// the Go type t. For example, it changes "64MiB" to 67108864 and 3.0 to 3. It changes nothing else
+// the Go type t. For example, it changes "64MiB" to 67108864 and "3" to 3. It changes nothing else
 // and keeps all line breaks. If it cannot parse a value, it leaves the value unchanged, and the
 // decoder reports the error. The same holds for all text from the first value that is deeper than MaxDepth.
 func JSON(text []byte, t reflect.Type) []byte {
@@ -101,8 +101,6 @@ func (s *speller) value(field string, t reflect.Type, quoted bool) bool {
 	case json.Number:
 		if quoted {
 			s.replace(from, strconv.Quote(v.String()))
-		} else {
-			s.spell(from, field, t, v.String())
 		}
 	}
 	return true

@@ -112,7 +112,7 @@ func (w *walker) token(path string) (json.Token, error) {
 		return nil, fmt.Errorf("%sends too early", prefix(path))
 	default:
 		w.stuck = true
-		return nil, fmt.Errorf("%s%w", prefix(path), input.Misplaced(w.text, int(w.next()), err))
+		return nil, fmt.Errorf("%s%w", prefix(path), err)
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package flags makes the flags of a command accept the same spellings as package input: times such
-// as 7d, sizes such as 8MiB, whole numbers such as 1e6, and paths that begin with ~, which a shell
-// does not expand after a "=". It also writes the CPU profile for the flag --cpuprofile.
+// as 7d, sizes such as 8MiB, and paths that begin with ~, which a shell does not expand after a "=".
+// It also writes the CPU profile for the flag --cpuprofile.
 package flags
 
 import (
@@ -19,7 +19,7 @@ import (
 )
 
 // Spell changes the flags of a command, and of all commands below it. Users can then write the
-// values of these flags in all the ways that package input understands, such as 7d or 1e6. The
+// values of these flags in all the ways that package input understands, such as 7d or 8MiB. The
 // value of a number flag may have a unit such as MiB if the name of the flag ends with "bytes", or
 // if the help text shows the value as BYTES. The value of a string flag is a path if the help text
 // shows it as FILE, DIRECTORY or FOLDER.

@@ -73,7 +73,7 @@ func TestFlagsRefuseTheRestInPlainWords(t *testing.T) {
 		"--timeout=-5s":          `--timeout: -5s is negative`,
 		"--timeout 30":           `--timeout: "30" is no time; write it with a unit`,
 		"--batch-bytes 8M":       `--batch-bytes: "8M" could mean 8MiB or 8MB`,
-		"--seed 1.5":             `--seed: 1.5 is no whole number`,
+		"--seed 1.5":             `--seed: "1.5" is no whole number`,
 		"--seed -1":              `--seed: -1 is negative`,
 		"--size 9999999999999GB": `--size: "9999999999999GB" is no size that fits`,
 		"--quick=maybe":          `--quick: "maybe" is neither true nor false`,

@@ -194,7 +194,7 @@ func TestMistakesGetTheLineAndARemedy(t *testing.T) {
 		"servers:\n  db: {count: 2}":   "2: db has no build",
 		"servers:\n  d b: {}":          `2: "d b" cannot be the name of a machine`,
 		"servers: &s\n  <<: *s":        "1: << includes too much",
-		"```yaml\n" + least:            "1: this line is Markdown",
+		"```yaml\n" + least:            "1: this is not valid YAML",
 
 		build("./missing"):            "3: there is no folder",
 		build("counter"):              "3: a folder begins with ./, so write build: ./counter",

@@ -59,7 +59,6 @@ var slips = []struct {
 	remedy string
 }{
 	{regexp.MustCompile(`^ *\t`), "YAML does not allow a tab here; indent the line with spaces"},
-	{regexp.MustCompile("^```"), "this line is Markdown, not YAML; remove it"},
 	{regexp.MustCompile(`^\s*[\x{a0}\x{202f}\x{3000}]|:[\x{a0}\x{202f}\x{3000}]`), "the line has a no-break space, perhaps from a web page; replace it with a plain space"},
 	{regexp.MustCompile(`(?::\s+[\[{]|,)\s*(?:[\w-]+:\s+)?([^\s"',]*\$\{[\w.-]+\}[^\s"',\]}]*)`), `inside [ ] and { }, a value with a variable needs quotes: "$1"`},
 	{regexp.MustCompile(`^\s*(\w+)\s*[=：]\s*(\S*)`), "write a colon and a space after the key: $1: $2"},

@@ -310,18 +310,22 @@ func ReadReport(path string) (*Report, error) {
 
 // ParseReport reads and checks a report that Write wrote.
 func ParseReport(b []byte) (*Report, error) {
+	b, err := input.Text(b)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrReport, err)
+	}
 	r := newReport("", 0, 0, Shard{}, nil)
 	r.Struck = nil // so that check notices if the file lacks it
 	b = input.JSON(b, reflect.TypeFor[Report]())
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
-	err := d.Decode(r)
+	err = d.Decode(r)
 	if r.Version != reportVersion { // that also explains fields that do not fit
 		return nil, fmt.Errorf("%w: its format has version %d, but this sim reads version %d; "+
 			"use the sim that wrote it, or sweep again", ErrReport, r.Version, reportVersion)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: byte %d: %w", ErrReport, d.InputOffset(), input.Unfit(b, err))
+		return nil, fmt.Errorf("%w: byte %d: %w", ErrReport, d.InputOffset(), err)
 	}
 	if len(bytes.TrimSpace(b[d.InputOffset():])) > 0 {
 		return nil, fmt.Errorf("%w: byte %d: text follows its end", ErrReport, d.InputOffset())

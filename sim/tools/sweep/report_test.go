@@ -185,6 +185,17 @@ func TestAReportOfAnotherReleaseIsRefusedWithTheCause(t *testing.T) {
 	}
 }
 
+func TestAReportMayBeSavedOnWindows(t *testing.T) {
+	want := encode(t, sampleReport())
+	r, err := ParseReport([]byte("\ufeff" + strings.ReplaceAll(string(want), "\n", "\r\n")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := encode(t, r); !bytes.Equal(got, want) {
+		t.Errorf("got %s\nwant %s", got, want)
+	}
+}
+
 func FuzzParseReport(f *testing.F) {
 	var b bytes.Buffer
 	if err := sampleReport().Write(&b); err != nil {
