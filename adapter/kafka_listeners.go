@@ -77,7 +77,7 @@ func (n *Node) watchListeners() {
 		}
 		for i := range own {
 			var without []env.NodeID
-			n.loop.Call(func() { without = n.engine.WithoutListener(own[i].name) })
+			n.loop.Call(func() { without = n.engine.Guide().WithoutListener(own[i].name) })
 			if len(without) > 0 && !slices.Equal(without, logged[i]) {
 				n.log.Warn("other nodes lack a listener, so its clients cannot use the partitions and groups that these nodes lead; give every node a listener with this name",
 					"listener", own[i].shown(), "nodes", without)

@@ -95,7 +95,7 @@ type FetchRequest struct {
 	// Rack is the rack of the client, or "". A follower in this rack may serve the fetch, unless it is
 	// linearizable: see FetchResponse.ReadFrom. The gRPC service does not transmit it.
 	Rack string
-	// Listener names the listener of a Kafka client (see Node.ListenerAddress). Only a follower that has it is
+	// Listener names the listener of a Kafka client (see Guide.ListenerAddress). Only a follower that has it is
 	// chosen for the client.
 	Listener string
 }

@@ -135,11 +135,11 @@ func (n *Node) status(spec *Partition) PartitionStatus {
 		return s
 	}
 	s = p.status(s)
-	if s.Leader == 0 && !p.serves() && s.State != StateDiffers && n.isMoving(spec.Group) {
+	if s.Leader == 0 && !p.serves() && s.State != StateDiffers && n.guide.isMoving(spec.Group) {
 		// A replica that a move has just created hears of no leader yet. Its node gets no further reports, so the last
 		// one counts only during the move, and while its sender is there.
 		l, known := n.managed.leadOf(spec.Group)
-		if known && int32(l.epoch) >= s.LeaderEpoch && n.Hears(l.node) && !n.hasClosedPort(l.node) {
+		if known && int32(l.epoch) >= s.LeaderEpoch && n.guide.Hears(l.node) && !n.guide.hasClosedPort(l.node) {
 			s.Leader = l.node
 			s.LeaderEpoch = int32(l.epoch)
 		}

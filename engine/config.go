@@ -466,3 +466,5 @@ func (p *Partition) on(node env.NodeID) env.ReplicaID {
 	}
 	return 0
 }
+
+func (c *Config) servesKafka() bool { return c.KafkaAddress != "" || len(c.KafkaListeners) > 0 }

@@ -44,9 +44,10 @@
 //	Is a peer down, is a link broken, or is this node cut off?   node_peers.go, package peers
 //	What if heartbeats arrive, but entries do not?               node_probes.go, replica/give_way.go
 //	Which nodes may lead, and when does a leader hand over?      node_standing.go, replica/leadership_transfer.go
-//	What do Kafka clients get during an election?                node_await_elections.go, kafka/leaders.go
-//	Where does a node that is cut off send its Kafka clients?    node_guess.go, kafka/cut_off.go
-//	And one on the larger side of a split network?               node_split.go
+//	What do Kafka clients get during an election?                guide_elections.go, kafka/leaders.go
+//	Where does a node that is cut off send its Kafka clients?    guide_leaders.go, kafka/cut_off.go
+//	And one on the larger side of a split network?               guide_split.go
+//	Which addresses do Kafka clients get?                        guide_addresses.go
 //	Which clock decides how old a record is?                     node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
 //	What if a partition has lost half of its copies?             partition_survivor.go, recovery_plan.go

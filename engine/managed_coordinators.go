@@ -25,7 +25,7 @@ func (n *Node) findCoordinator(number int32, timeout time.Duration, done func(en
 	coordinator := func(m *MetadataResponse) env.NodeID {
 		for i := range m.Partitions {
 			if p := &m.Partitions[i]; p.Partition == number {
-				return n.coordinatorOrGuess(p)
+				return n.guide.coordinatorOrGuess(p)
 			}
 		}
 		return 0

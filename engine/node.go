@@ -114,8 +114,6 @@ type Node struct {
 	passedOn  passedOn
 	unsent    unsent
 
-	electionWaits []*electionWait
-
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.
 	peers       *peers.Table
@@ -126,9 +124,9 @@ type Node struct {
 	wallTime    wallTime
 	space       space
 	handing     handing
-	split       split
 
 	readiness *readiness.Tracker
+	guide     *Guide
 	begun     bool          // the node takes part in its cluster, or has done so before
 	founds    bool          // the node was formatted with FormatFirst
 	outdated  bool          // the directory is an old copy, and the node is about to end
@@ -174,7 +172,9 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	if cfg.Topology.managed() {
 		n.managed = newManaged(n)
 	}
-	n.readiness = newReadiness(n, newView(n))
+	view := newView(n)
+	n.readiness = newReadiness(n, view)
+	n.guide = newGuide(&n.cfg, view, guideEnvOf(n))
 	return n
 }
 

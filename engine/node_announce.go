@@ -30,11 +30,11 @@ func (n *Node) ownService() announce.Service {
 	if n.managed != nil && n.managed.seemsRemoved(now) {
 		s.Flags |= announce.Stopping // others that were removed with it do not know that it is gone
 	}
-	if n.servesKafka() && !n.readiness.PortOpen() {
+	if n.cfg.servesKafka() && !n.readiness.PortOpen() {
 		s.Flags |= announce.PortClosed
 	}
 	justOpened := n.readiness.PortOpen() && n.readiness.PortOpenFor() < redialedWithin
-	if n.peers.Mends(now) || (n.servesKafka() && justOpened) {
+	if n.peers.Mends(now) || (n.cfg.servesKafka() && justOpened) {
 		s.Flags |= announce.Returning
 	}
 	return s

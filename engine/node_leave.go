@@ -69,7 +69,7 @@ func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 		case n.readiness.Uptime() < leaveWithin: // the node may not have heard the others yet
 			return n.staysInSync(p)
 		case leader == 0:
-			return !n.peers.CutOff() && n.elects(p.spec.Group, now) && n.staysInSync(p)
+			return !n.peers.CutOff() && n.guide.elects(p.spec.Group, now) && n.staysInSync(p)
 		}
 		return n.peers.Service(leader) != nil && n.peers.FramesGoBothWays(leader, now) && n.staysInSync(p)
 	})

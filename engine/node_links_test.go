@@ -143,7 +143,7 @@ func TestAnswersWaitForTheElectionOfEachTerm(t *testing.T) {
 	w.link(leader, far, w.net.Cut)
 	w.until(func() bool { return far.partition("t").LeaderEpoch > epoch }, "vote")
 	p := far.partition("t")
-	if !far.node.AwaitElections([]engine.PartitionStatus{p}, func() {}) {
+	if !far.node.Guide().AwaitElections([]engine.PartitionStatus{p}, func() {}) {
 		t.Error("answers do not wait for the election")
 	}
 }
@@ -207,7 +207,7 @@ func TestANodeWithoutAReplicaKnowsWhenItMayMissAReport(t *testing.T) {
 	check := func(when string, h *host, want bool) {
 		t.Helper()
 		w.sleep(3 * time.Second)
-		if p := h.partition("t"); h.node.MayMissReport(&p) != want {
+		if p := h.partition("t"); h.node.Guide().MayMissReport(&p) != want {
 			t.Errorf("%s, node %d says %t", when, h.id, !want)
 		}
 	}

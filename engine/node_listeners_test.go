@@ -30,7 +30,9 @@ func TestALeaderRefersOnlyToFollowersWithTheListener(t *testing.T) {
 	}
 	wantRead(t, "listener that the follower lacks", read(own(l.id)), engine.None, 0, true)
 	wantRead(t, "listener of all nodes", read("all"), engine.None, f.id, false)
-	if all, one := l.node.WithoutListener("all"), l.node.WithoutListener(own(l.id)); all != nil || len(one) != 2 || slices.Contains(one, l.id) {
+	all := l.node.Guide().WithoutListener("all")
+	one := l.node.Guide().WithoutListener(own(l.id))
+	if all != nil || len(one) != 2 || slices.Contains(one, l.id) {
 		t.Errorf("the nodes without the listeners are %v and %v", all, one)
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 func newPeers(n *Node) *peers.Table {
 	return peers.New(peers.Config{
-		Self: n.cfg.Node, Tick: n.cfg.Tick, ServesKafka: n.servesKafka(), Suspension: n.transferTimeout(),
+		Self: n.cfg.Node, Tick: n.cfg.Tick, ServesKafka: n.cfg.servesKafka(), Suspension: n.transferTimeout(),
 	})
 }
 

@@ -25,9 +25,6 @@ func (n *Node) Ready() bool { return n.readiness.State().Running() }
 // cluster.
 func (n *Node) KnowsCluster() bool { return n.readiness.PortOpen() }
 
-// CutOff reports whether the state of the node is readiness.CutOff.
-func (n *Node) CutOff() bool { return n.readiness.State() == readiness.CutOff }
-
 func newReadiness(n *Node, view *nodeview.View) *readiness.Tracker {
 	e := readiness.Env{
 		DiskStall:       n.env.Disk.Stalled,
@@ -68,7 +65,7 @@ func newReadiness(n *Node, view *nodeview.View) *readiness.Tracker {
 	}
 	return readiness.New(readiness.Config{
 		Tick: n.cfg.Tick, ISRLag: n.cfg.ISRLag, LostEvery: n.cfg.LostEvery, MaxWaiters: n.cfg.MaxWaiters,
-		LeaderTimeout: n.transferTimeout(), ServesKafka: n.servesKafka(),
+		LeaderTimeout: n.transferTimeout(), ServesKafka: n.cfg.servesKafka(),
 	}, view, e)
 }
 

@@ -52,7 +52,7 @@ func (h *host) partition(topic string) engine.PartitionStatus {
 // names returns the node to which a host sends the Kafka clients of a topic, or 0.
 func (h *host) names(topic string) env.NodeID {
 	p := h.partition(topic)
-	if leader := h.node.LeaderForClients(&p); h.node.ClientAddress(leader) != "" {
+	if leader := h.node.Guide().LeaderForClients(&p); h.node.ClientAddress(leader) != "" {
 		return leader
 	}
 	return 0
@@ -185,7 +185,7 @@ func TestAFollowerThatIsCutOffKeepsNamingItsLeader(t *testing.T) {
 	w.until(func() bool { return lone.partition("t").Leader == leader.id }, "leader at the follower")
 	w.link(lone, leader, w.net.Cut)
 	w.link(lone, other, w.net.Cut)
-	w.until(lone.node.CutOff, "loss of contact")
+	w.until(lone.node.Guide().CutOff, "loss of contact")
 	if outage := w.longestOutage("t", 30*time.Second, lone); outage > 0 {
 		t.Errorf("it named another node for %v", outage)
 	}
@@ -356,7 +356,9 @@ func TestAnswersWaitForAnElection(t *testing.T) {
 	for _, h := range w.nodes[1:] {
 		for _, topic := range []string{"t", "leaderless"} {
 			h.do(func() {
-				h.node.AwaitLeader(topic, 0, func(leader env.NodeID, _ int32) { named[topic] = append(named[topic], leader) })
+				h.node.Guide().AwaitLeader(topic, 0, func(leader env.NodeID, _ int32) {
+					named[topic] = append(named[topic], leader)
+				})
 			})
 		}
 	}

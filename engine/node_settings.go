@@ -101,7 +101,7 @@ func (n *Node) compareSettings() {
 func (n *Node) compareAddresses() {
 	var shares []env.NodeID
 	for node, note := range n.peers.Notes {
-		if n.sharesAddress(note) {
+		if n.guide.sharesAddress(note) {
 			shares = append(shares, node)
 		}
 	}

@@ -80,7 +80,7 @@ func (n *Node) retire() {
 		}
 	}
 	n.failTransfers()
-	n.reviewElectionWaits()
+	n.guide.reviewWaits()
 	n.giveUpRequests(func(passed) bool { return true })
 	if n.managed != nil {
 		n.managed.failQuestions()

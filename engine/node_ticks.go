@@ -36,13 +36,13 @@ func (n *Node) onTick() {
 	now := n.env.Clock.Monotonic()
 	n.peers.Tick(n.members(), now)
 	n.readiness.Review()
-	n.reviewSplit(now)
+	n.guide.reviewSplit(now)
 	if n.announcing.next.passed(now, peers.FrequentEvery) {
 		n.announceToAll()
 	}
 	n.probeLinks(now)
 	n.yieldLeadership(now)
-	n.reviewElectionWaits()
+	n.guide.reviewWaits()
 	n.reviewClock(now)
 	if n.sweeps.passed(now, time.Second) {
 		n.pool.Sweep(now, sweptSyncs)

@@ -187,6 +187,6 @@ func (n *Node) inRack(id env.NodeID, rack string) bool {
 
 // reachable reports whether the client of a fetch can learn the address of a node.
 func (n *Node) reachable(id env.NodeID, r *FetchRequest) bool {
-	address, _ := n.ListenerAddress(r.Listener, id)
+	address, _ := n.guide.ListenerAddress(r.Listener, id)
 	return address != ""
 }

@@ -47,7 +47,7 @@ type Config struct {
 	// Ports are the ports that ServePort serves. They share the limits, the users and the quotas. Default: one
 	// port with the empty name and with the setting TLS, which other ports ignore.
 	Ports []Port
-	// ListenerAddress is engine.Node.ListenerAddress. Only ports with a name need it.
+	// ListenerAddress is engine.Guide.ListenerAddress. Only ports with a name need it.
 	ListenerAddress func(listener string, node env.NodeID) (address string, lacks bool)
 	// Login lets clients log in. Unless Login.Optional is set, they must log in or show a
 	// certificate. If Login is nil, everybody may use the listener.
@@ -115,7 +115,7 @@ func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
 	}
 	s.node = node
 	s.server = kafka.NewServer(counted(node, s.counters))
-	s.server.Guide, _ = node.(kafka.Guide)
+	s.server.Guide = kafka.GuideOf(node)
 	s.server.CanonicalHost = login.Host
 	s.server.LogDir, s.server.Protected, s.server.SuperUsers = cfg.LogDir, cfg.demandsLogin(), cfg.SuperUsers
 	s.server.Clock, s.server.ListenerAddress = loop, cfg.ListenerAddress

@@ -5,7 +5,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// Guide is what a server needs of a node to lead clients through a failover; *engine.Node implements it.
+// Guide is what a server needs of a node to lead clients through a failover; *engine.Guide implements it.
 type Guide interface {
 	CutOff() bool
 	Leading() int
@@ -14,6 +14,14 @@ type Guide interface {
 	LeaderForClients(p *engine.PartitionStatus) env.NodeID
 	AwaitElections(partitions []engine.PartitionStatus, done func()) (waits bool)
 	AwaitLeader(topic string, number int32, done func(leader env.NodeID, epoch int32))
+}
+
+// GuideOf returns the guide of a node, or nil if it lacks the method Guide of engine.Node.
+func GuideOf(n Node) Guide {
+	if guided, ok := n.(interface{ Guide() *engine.Guide }); ok {
+		return guided.Guide()
+	}
+	return nil
 }
 
 func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {

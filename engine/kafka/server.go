@@ -55,7 +55,7 @@ type Server struct {
 	CanonicalHost func(string) string
 	// Listeners describes the ports of this node for Kafka's tools.
 	Listeners []Listener
-	// ListenerAddress is engine.Node.ListenerAddress. If it is nil, all nodes have only the default listener.
+	// ListenerAddress is engine.Guide.ListenerAddress. If it is nil, all nodes have only the default listener.
 	ListenerAddress func(listener string, node env.NodeID) (address string, lacks bool)
 	// Clock is needed to enforce quotas. If it is nil, the server enforces none.
 	Clock env.Clock
@@ -69,8 +69,8 @@ type Server struct {
 	Missing func(MissingTopic)
 	// NoCoordinator is called, without any limit, when a client finds no coordinator. It may be nil.
 	NoCoordinator func(MissingCoordinator)
-	// Guide tells clients where to go when leaders change or nodes lose contact. It may be nil. NewServer sets it if the
-	// node implements the interface.
+	// Guide tells clients where to go when leaders change or nodes lose contact. It may be nil. NewServer sets it
+	// with GuideOf.
 	Guide Guide
 
 	unhelped unhelped
@@ -81,7 +81,7 @@ func NewServer(n Node) *Server {
 	s := &Server{node: n, Meter: new(quota.Meter), sessions: new(fetchSessions)}
 	s.creator = &creator{server: s, unfinished: map[string]bool{}}
 	s.transactions, _ = n.(Transactions)
-	s.Guide, _ = n.(Guide)
+	s.Guide = GuideOf(n)
 	s.explainer, _ = n.(explainer)
 	return s
 }

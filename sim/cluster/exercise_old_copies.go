@@ -53,7 +53,7 @@ func (x *exercise) knowsProcess(s, of *site) bool {
 		return false
 	}
 	if s.process.node.Cluster() == nil {
-		return x.static() && (s == of || s.process.node.Hears(of.ID))
+		return x.static() && (s == of || s.process.node.Guide().Hears(of.ID))
 	}
 	n, _ := s.process.node.Cluster().Node(of.ID)
 	return n.Incarnation == of.process.Announced

@@ -24,7 +24,7 @@ type watchedNode struct {
 type servedNode interface {
 	kafka.Node
 	kafka.Transactions
-	kafka.Guide
+	Guide() *engine.Guide
 }
 
 func (p *process) watched() watchedNode { return watchedNode{p.node, p} }

@@ -78,16 +78,26 @@ type Peers interface {
 
 	// These say whether another node is there.
 	WasHeard(node env.NodeID) bool
+	HeardAt(node env.NodeID) time.Duration
+	IsDisconnected(node env.NodeID) bool
 	ConnectedAndHeardWithin(node env.NodeID, d, now time.Duration) bool
+	FramesArrive(node env.NodeID, now time.Duration) bool
+	FramesOnlyArrive(node env.NodeID, now time.Duration) bool
+	HearsMost(nodes []env.NodeID, now time.Duration) bool
 	FramesGoBothWays(node env.NodeID, now time.Duration) bool
 	JudgedOffline(node env.NodeID, now time.Duration) bool
 
 	// These return what it has announced.
 	Note(node env.NodeID) *announce.Note
+	Notes(yield func(env.NodeID, *announce.Note) bool)
+	Service(node env.NodeID) *announce.Service
 	Relayed(node env.NodeID, now time.Duration) *announce.Note
 	IsFull(node env.NodeID, now time.Duration) bool
 
 	// These say whether it is of use to Kafka clients.
 	HasKafkaPorts() bool
 	IsHidden(node env.NodeID, now time.Duration) bool
+	MayServeUnheard(node env.NodeID, now time.Duration) bool
+	MayBeSplitOff(node env.NodeID, now time.Duration) bool
+	ClosedItsPortUnheard(node env.NodeID, now time.Duration) bool
 }
