@@ -54,7 +54,8 @@ func (d *Disk) see(c entryChange) {
 		c.to.dir.dir.names = nil
 		c.node.renamed(join(c.to.dir, c.to.base))
 	}
-	c.madeAt, c.sequence = d.scheduler.Now(), d.nextSequence()
+	c.madeAt = d.scheduler.Now()
+	c.sequence = d.nextSequence()
 	if c.from.set() {
 		c.from.dir.journaled = c.sequence
 		c.from.dir.dir.vacant++ // only now, because a rename adds the new name first

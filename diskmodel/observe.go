@@ -130,7 +130,8 @@ func (d *Disk) ObserveLoss(f func(Lost)) { d.onLoss = f }
 // dateChange notes that the newest change of a file was made now.
 func (d *Disk) dateChange(n *node) {
 	ch := &n.changes[len(n.changes)-1]
-	ch.madeAt, ch.sequence = d.scheduler.Now(), d.nextSequence()
+	ch.madeAt = d.scheduler.Now()
+	ch.sequence = d.nextSequence()
 }
 
 // part returns the place and the time of some bytes of a write.

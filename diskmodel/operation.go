@@ -135,7 +135,11 @@ func (m *mount) operation(kind opKind, q *queue) *operation {
 		op.expire = op.expired
 		op.report = op.reported
 	}
-	op.process, op.queue, op.kind, op.requestedAt, op.stamp = m, q, kind, d.scheduler.Now(), m.stamp
+	op.process = m
+	op.queue = q
+	op.kind = kind
+	op.requestedAt = d.scheduler.Now()
+	op.stamp = m.stamp
 	op.cover.end = forever
 	op.origin = d.origin
 	return op

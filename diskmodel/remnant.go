@@ -73,9 +73,9 @@ func (d *Disk) Keeps(name string, n int64) bool {
 		!slices.ContainsFunc(d.entryChanges, func(c entryChange) bool { return c.from == at || c.to == at && !holds(c.node) })
 }
 
-// Fork returns a disk on another scheduler that has the files and directories whose paths begin with the prefix, each with
-// its unsynced changes. The new disk has no process, no faults and no waiting operations. The prefix must have no slash,
-// and nothing may have been renamed or linked from or to a path without it.
+// Fork returns a disk on another scheduler that has the files and directories whose paths begin with the prefix, each
+// with its unsynced changes. The new disk has no process, no faults and no waiting operations. The prefix must have
+// no slash, and nothing may have been renamed or linked from or to a path without it.
 func (d *Disk) Fork(k *sim.Scheduler, prefix string) *Disk {
 	f := fork{Disk: New(k, d.entity, d.config), copies: map[*node]*node{}}
 	f.sequence = d.sequence

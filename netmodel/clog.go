@@ -7,7 +7,7 @@ import "github.com/lockstep-log/lockstep/sim"
 // the last of them ends. Clog does nothing if the time has already passed.
 func (n *Net) Clog(from, to Addr, until sim.Time) {
 	l := n.link(from, to)
-	if until <= n.scheduler.Now() || l.clogged() && until <= l.clogEnd {
+	if until <= n.scheduler.Now() || (l.clogged() && until <= l.clogEnd) {
 		return
 	}
 	l.clogEnd = until

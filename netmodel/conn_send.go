@@ -84,7 +84,8 @@ func (c *Conn) push() {
 		}
 	}
 	if c.timed == 0 && c.tries == 0 {
-		c.timed, c.timedAt = c.sent, c.net.scheduler.Now()
+		c.timed = c.sent
+		c.timedAt = c.net.scheduler.Now()
 	}
 	c.await()
 }

@@ -75,7 +75,8 @@ func (c *Conn) await() {
 	if at := c.deadline(); at != never && (!c.timer.Pending() || at < c.timerAt) {
 		c.timer.Stop()
 		at = max(at, c.net.scheduler.Now())
-		c.timer, c.timerAt = c.net.scheduler.At(at, c.late), at
+		c.timer = c.net.scheduler.At(at, c.late)
+		c.timerAt = at
 	}
 }
 

@@ -326,7 +326,9 @@ func (c *Conn) accepted() {
 // open is called when the connection exists, from the view of this end.
 func (c *Conn) open() {
 	c.timer.Stop()
-	c.tries, c.since, c.waitsFrom = 0, c.net.scheduler.Now(), c.net.scheduler.Now()
+	c.tries = 0
+	c.since = c.net.scheduler.Now()
+	c.waitsFrom = c.net.scheduler.Now()
 	c.await()
 	c.push()
 }

@@ -51,7 +51,8 @@ var operatorDrill = drill{
 		rot := func(area string) cluster.Fault { return cluster.Fault{Kind: cluster.Rot, Area: area} }
 		for range draw.Pick(6) {
 			s.Faults = append(s.Faults, anyMember(s, draw, pick(draw,
-				rot(schedule.AreaSegment), rot(schedule.AreaSegment), rot(schedule.AreaSegment), rot(schedule.AreaSegment),
+				rot(schedule.AreaSegment), rot(schedule.AreaSegment),
+				rot(schedule.AreaSegment), rot(schedule.AreaSegment),
 				rot(schedule.AreaJournal), rot(schedule.AreaCheckpoint),
 				cluster.Fault{Kind: cluster.LostDisk}, cluster.Fault{Kind: cluster.LostDisk},
 				cluster.Fault{Kind: lose},

@@ -17,7 +17,8 @@ func (l *load[S, C, R]) wrongClocks() string {
 	for _, p := range l.programs {
 		behind, why := time.Duration(p.seen-p.clock), "the machine was paused, and the schedule has no machineClocks"
 		if l.w.MachineClocks() {
-			behind, why = time.Duration(l.w.Scheduler().Now())-l.w.MachineTime(p.node), "the clock of the machine has stood still or drifted"
+			behind = time.Duration(l.w.Scheduler().Now()) - l.w.MachineTime(p.node)
+			why = "the clock of the machine has stood still or drifted"
 		}
 		if behind.Abs() < tick {
 			continue

@@ -137,7 +137,8 @@ func (l *load[S, C, R]) tick() {
 			continue
 		}
 		for _, f := range l.programsOf(node) {
-			p := &program{w: l.w, number: l.started, node: node, boot: boot, clock: l.w.Scheduler().Now(), seen: l.w.Scheduler().Now()}
+			now := l.w.Scheduler().Now()
+			p := &program{w: l.w, number: l.started, node: node, boot: boot, clock: now, seen: now}
 			p.turns = &l.turns
 			p.ran = func() { l.collect(func() string { return fmt.Sprint("a program on node ", node) }) }
 			l.started++

@@ -107,7 +107,8 @@ func (l *load[S, C, R]) planReleases() {
 		return
 	}
 	l.releases = map[*cluster.Release]*release{}
-	draw, known := rand.New(l.w.Scheduler().Rand("simtest upgrade", 0)), map[env.NodeID]*replicated.Schemas{}
+	draw := rand.New(l.w.Scheduler().Rand("simtest upgrade", 0))
+	known := map[env.NodeID]*replicated.Schemas{}
 	install := func(node env.NodeID, v version) {
 		r := v.install(known[node])
 		l.releases[&r.Release] = r

@@ -24,7 +24,8 @@ func InEvent(dump, root string) string {
 			return text(relevant(g.calls))
 		}
 	}
-	if !slices.ContainsFunc(simulation.calls, func(f frame) bool { return strings.HasPrefix(f.function, module+"sim.(*Scheduler)") }) {
+	inScheduler := func(f frame) bool { return strings.HasPrefix(f.function, module+"sim.(*Scheduler)") }
+	if !slices.ContainsFunc(simulation.calls, inScheduler) {
 		return ""
 	}
 	if simulation.switched { // the event has resumed a coroutine, such as an env.Task

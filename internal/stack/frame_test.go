@@ -9,8 +9,9 @@ import (
 // functions, innermost first. The frames between the two bars must remain.
 func TestRelevantFrames(t *testing.T) {
 	for name, stack := range map[string]string{
-		"a user's function":           "| main.(*Store).Apply | L/engine/memstate.(*Machine).Apply L/engine/replica.(*Replica).guard L/sim/eventloop.(*Loop).turn main.main",
-		"called by an example":        "| L/examples/kv/store.(*Store).Apply | L/engine/replica.(*Replica).guard L/sim.(*Scheduler).Step",
+		"a user's function": "| main.(*Store).Apply | L/engine/memstate.(*Machine).Apply L/engine/replica.(*Replica).guard L/sim/eventloop.(*Loop).turn main.main",
+		"called by an example": "| L/examples/kv/store.(*Store).Apply | " +
+			"L/engine/replica.(*Replica).guard L/sim.(*Scheduler).Step",
 		"calls a library":             "std:strings.Repeat | example.com/kv.pad example.com/kv.Apply | L/engine/replica.(*Replica).guard",
 		"is called back by a library": "| example.com/kv/store.less std:sort.Slice example.com/kv/store.Apply | std:iter.Pull L/engine/env.(*Tasks).Go",
 		"calls the engine":            "L/engine/record.Decode | example.com/kv/store.Apply | L/engine/replica.(*Replica).guard",

@@ -4,8 +4,8 @@
 //
 //	func main() { os.Exit(cli.Main(explore.Registry{Scenarios: mine, Options: options})) }
 //
-// The commands that work for any guest of the simulator are in sim/tools/commands. This package adds those that only the
-// engine has: check, mutants, crashpoints and bench.
+// The commands that work for any guest of the simulator are in sim/tools/commands. This package adds those that only
+// the engine has: check, mutants, crashpoints and bench.
 //
 // An argument that ends in .yaml or .yml is a cluster file. The commands for any guest then build its programs, and run
 // them instead of the engine: see docs/simulate/cluster-file.md.

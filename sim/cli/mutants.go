@@ -180,7 +180,9 @@ func (f *mutantFlags) load(r *explore.Registry, module *mutants.Module) (all, wa
 }
 
 // huntAll plants the bugs and prints a row with the result of each.
-func huntAll(ctx context.Context, w io.Writer, hunt *mutants.Hunt, planted []mutants.Mutant, dir string) ([]*mutants.Catch, error) {
+func huntAll(
+	ctx context.Context, w io.Writer, hunt *mutants.Hunt, planted []mutants.Mutant, dir string,
+) ([]*mutants.Catch, error) {
 	id, oracle := len("mutant"), len("expected")
 	for _, m := range planted {
 		id, oracle = max(id, len(m.ID)), max(oracle, len(m.Oracle))

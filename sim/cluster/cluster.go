@@ -55,7 +55,10 @@ const replicaStride = 100
 
 // withHosts returns a cluster that has nothing but the machines of a world.
 func withHosts(w *world.World, o Options) *Cluster {
-	c := &Cluster{known: &view.Cluster{State: &w.State, OwnMachine: o.NewMachine != nil}, options: o, world: w, k: w.Scheduler, found: w.Found}
+	c := &Cluster{
+		known:   &view.Cluster{State: &w.State, OwnMachine: o.NewMachine != nil},
+		options: o, world: w, k: w.Scheduler, found: w.Found,
+	}
 	c.Config, c.tracker = c.engineConfig, &tracker{c: c, commands: map[env.GroupID]*commands{}}
 	c.atlas = &atlas{c: c}
 	c.operator = &operator{c: c, target: 1}

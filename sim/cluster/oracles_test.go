@@ -124,7 +124,8 @@ func (l endlessLoad) again() { l.k.After(l.delay, l.again) }
 // this is the only violation.
 func TestLivelockEndsTheRun(t *testing.T) {
 	for _, delay := range []time.Duration{0, time.Microsecond} {
-		r, err := Run(Defaults(1), Options{NewWorkload: func(w World) Workload { return endlessLoad{NewLogLoad(w), w.Scheduler(), delay} }})
+		endless := func(w World) Workload { return endlessLoad{NewLogLoad(w), w.Scheduler(), delay} }
+		r, err := Run(Defaults(1), Options{NewWorkload: endless})
 		if err != nil {
 			t.Fatal(err)
 		}

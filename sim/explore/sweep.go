@@ -70,7 +70,8 @@ type Sweep struct {
 // can be resumed.
 func (s *Sweep) Run(ctx context.Context) (*Report, error) {
 	sweep := sweep.Sweep{
-		Registry: cmp.Or(s.Registry, &Registry{}).Tools(), Scenarios: s.Scenarios, From: s.From, To: s.To, Shard: s.Shard,
+		Registry: cmp.Or(s.Registry, &Registry{}).Tools(), Scenarios: s.Scenarios,
+		From: s.From, To: s.To, Shard: s.Shard,
 		Pool: s.Pool, Time: s.Time, ReportPath: s.ReportPath, SaveEvery: s.SaveEvery, Resume: s.Resume,
 		Artefacts: s.Artefacts, Keep: s.Keep, Audit: s.Audit, MaxFailures: s.MaxFailures, Command: s.Command, Progress: s.Progress,
 	}
@@ -97,6 +98,8 @@ type Shrink struct {
 // Run searches for the smallest schedule that fails in the same way as the given one. If ctx ends, the
 // result is the smallest one that was found by then.
 func (s *Shrink) Run(ctx context.Context, schedule cluster.Schedule) (*Shrunk, error) {
-	shrink := sweep.Shrink{Pool: s.Pool, Oracle: s.Oracle, Time: s.Time, Runs: s.Runs, Progress: s.Progress, Edits: edits()}
+	shrink := sweep.Shrink{
+		Pool: s.Pool, Oracle: s.Oracle, Time: s.Time, Runs: s.Runs, Progress: s.Progress, Edits: edits(),
+	}
 	return shrink.Run(ctx, schedule)
 }

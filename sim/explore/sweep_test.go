@@ -50,7 +50,9 @@ func TestSweepAndShrinkRunTheEngine(t *testing.T) {
 	if cmd, err := pool.Command(); err != nil || !slices.Contains(cmd.Args, asWorker) {
 		t.Fatalf("SelfArgs has no effect: %v, %v", cmd, err)
 	}
-	sweep := Sweep{Registry: &fearful, Scenarios: fearful.Tools().Names(), From: 1, To: 2, Pool: pool, Artefacts: t.TempDir()}
+	sweep := Sweep{
+		Registry: &fearful, Scenarios: fearful.Tools().Names(), From: 1, To: 2, Pool: pool, Artefacts: t.TempDir(),
+	}
 	report, err := sweep.Run(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -28,7 +28,8 @@ func newMachine(t *testing.T, reported func(what string)) (*linux.Machine, *sim.
 	host := linux.Host{Name: "a", IP: netip.MustParseAddr("10.0.0.1"), Addr: 1}
 	differs := func(what string, _ func() string) { reported(what) }
 	m, err := linux.NewMachine(linux.Config{
-		Host: host, Hosts: []linux.Host{host}, Scheduler: w.Scheduler, Net: w.Net, Disk: disk, Clock: w.TrueClock(), Started: time.Second,
+		Host: host, Hosts: []linux.Host{host}, Scheduler: w.Scheduler, Net: w.Net, Disk: disk,
+		Clock: w.TrueClock(), Started: time.Second,
 		Do:         func(f func()) { f() },
 		Turn:       func() (time.Duration, bool) { return 0, false },
 		Output:     func(*linux.Process, []byte) {},

@@ -90,7 +90,8 @@ func (r resolver) records(q dnsmessage.Question, hosts []Host, reverse bool) (al
 		}
 	}
 	if len(all) > 1 {
-		draw := sim.NewRand(r.m.Scheduler.Seed(), "linux.resolver", sim.Mix(uint64(r.m.Addr), uint64(r.m.Scheduler.Now())))
+		scheduler := r.m.Scheduler
+		draw := sim.NewRand(scheduler.Seed(), "linux.resolver", sim.Mix(uint64(r.m.Addr), uint64(scheduler.Now())))
 		draw.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
 	}
 	return all

@@ -30,7 +30,8 @@ func TestTheMutantsPageListsAllPatches(t *testing.T) {
 		err = os.WriteFile(file, want, 0o644)
 	}
 	if err != nil || !*update && !bytes.Equal(page, want) {
-		t.Errorf("scenarios/mutants/README.md is out of date (%v): run go test ./sim/mutants -run MutantsPage -update", err)
+		t.Errorf("scenarios/mutants/README.md is out of date (%v): run go test ./sim/mutants -run MutantsPage -update",
+			err)
 	}
 }
 

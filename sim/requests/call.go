@@ -149,7 +149,9 @@ func (o *call[S, Q]) end(outcome checker.Outcome) {
 	l := o.client.load
 	l.stamp++
 	l.pending--
-	o.outcome, o.ended, o.endedNs = outcome, l.stamp, l.w.Scheduler().Now()
+	o.outcome = outcome
+	o.ended = l.stamp
+	o.endedNs = l.w.Scheduler().Now()
 	l.w.Scheduler().Record(sim.KindClient, uint64(o.client.id), uint64(o.began), uint64(outcome), o.answer.Data)
 	o.done()
 }

@@ -67,7 +67,8 @@ func newLoad[S comparable, Q any](w cluster.World, s Service[S, Q]) *load[S, Q] 
 
 func (l *load[S, Q]) newClient(id int) *client[S, Q] {
 	return &client[S, Q]{
-		load: l, id: id, nextNode: id, draw: l.w.Scheduler().Rand("client", uint64(id)), leaders: make([]env.NodeID, len(l.parts)),
+		load: l, id: id, nextNode: id, draw: l.w.Scheduler().Rand("client", uint64(id)),
+		leaders: make([]env.NodeID, len(l.parts)),
 	}
 }
 

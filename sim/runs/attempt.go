@@ -47,6 +47,8 @@ func (a *Attempt) Ends(now sim.Time, err error) {
 // cluster of the run, which knows the time.
 func (a *Attempt) Answers(in interface{ Scheduler() *sim.Scheduler }, text string, done bool) {
 	if a != nil {
-		a.Answered, a.AnsweredNs, a.Done = text, in.Scheduler().Now(), done
+		a.Answered = text
+		a.AnsweredNs = in.Scheduler().Now()
+		a.Done = done
 	}
 }

@@ -26,7 +26,8 @@ type Machine struct {
 }
 
 func (w *World) newMachine(id env.NodeID) *Machine {
-	s, draw := w.Schedule, w.Scheduler.Rand("clock", uint64(id))
+	s := w.Schedule
+	draw := w.Scheduler.Rand("clock", uint64(id))
 	spread, drift := s.Clock.WallSpreadNs, s.Clock.DriftPPM
 	disk := diskmodel.New(w.Scheduler, uint64(id), w.diskConfig())
 	m := &Machine{MachineState: MachineState{ID: id, state: &w.State, disk: disk, links: make([]Link, s.Nodes+s.Joiners)}, w: w, ownDisk: disk}

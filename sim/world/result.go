@@ -28,7 +28,8 @@ func (n *counts) loss(r diskmodel.LossReport) {
 // Result returns the result of a run that has ended. The report has the verdicts of all oracles: see Report.
 func (w *World) Result(report checker.Report) *runs.Result {
 	r := &runs.Result{
-		Seed: w.Schedule.Seed, Scenario: w.Schedule.Scenario, Hash: w.Scheduler.Hash(), VirtualNs: w.Now(), Events: w.Scheduler.Recorded(),
+		Seed: w.Schedule.Seed, Scenario: w.Schedule.Scenario,
+		Hash: w.Scheduler.Hash(), VirtualNs: w.Now(), Events: w.Scheduler.Recorded(),
 		Passed: report.Passed() && len(report.Violations) == 0, Violations: append([]checker.Violation{}, report.Violations...),
 		Oracles: report.Verdicts, Excused: report.Excused, Unproven: w.unproven(), Ops: w.Load.Counts(),
 		Missed: w.missed(), Strikes: w.strikes, Wheres: w.wheres, Counters: w.counters(), Probes: w.Probes, SlowPlaces: w.SlowPlaces,

@@ -161,7 +161,9 @@ const (
 func (w *World) delays(place string, locking bool, lasts time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s, p, now := w.slow, w.running, time.Duration(w.sim.Scheduler.Now())
+	s := w.slow
+	p := w.running
+	now := time.Duration(w.sim.Scheduler.Now())
 	if p.delayed[place] > now+delayAhead {
 		return false
 	}

@@ -36,20 +36,24 @@ var steps = []step{
 	{
 		name: "program-test", // a test checks that these patterns match all that its packages import
 		own: []string{
-			"examples/journal/", "examples/register/", "sim/programs/", "simtest/programs/", "simtest/whole/", "test/internal/faults/", "go.mod",
+			"examples/journal/", "examples/register/", "sim/programs/", "simtest/programs/", "simtest/whole/",
+			"test/internal/faults/", "go.mod",
 		},
 		code: belowPrograms,
 	},
 	{
 		name: "whole",
 		own:  []string{"examples/bbolt/", "go.mod"},
-		code: slices.Concat(belowPrograms, []string{"sim/programs/", "simtest/workloads/", "cmd/sim/", "sim/cli/", "sim/explore/"}),
+		code: slices.Concat(belowPrograms, []string{
+			"sim/programs/", "simtest/workloads/", "cmd/sim/", "sim/cli/", "sim/explore/",
+		}),
 	},
 	{
 		name: "race",
 		own: []string{
 			"adapter/", "engine/env/", "engine/record/", "sim/*.go", "checker/*.go", "go.mod",
-			"*.go", "internal/input/waiting/", "internal/embedded/", "internal/live/", "internal/memory/", "test/lockstep/",
+			"*.go", "internal/input/waiting/", "internal/embedded/", "internal/live/", "internal/memory/",
+			"test/lockstep/",
 		},
 	},
 	{
@@ -78,7 +82,10 @@ var steps = []step{
 	{
 		name: "examples",
 		own:  []string{"examples/hashicorpraft/", "examples/journal/", "examples/register/", "go.mod"},
-		code: []string{"simtest/programs/", "sim/tools/harness/", "sim/programs/rules/", "sim/programs/bubble/", "sim/programs/buildcache/", "sim/world/"},
+		code: []string{
+			"simtest/programs/", "sim/tools/harness/", "sim/programs/rules/", "sim/programs/bubble/",
+			"sim/programs/buildcache/", "sim/world/",
+		},
 	},
 	{
 		name: "any-program",
@@ -113,7 +120,8 @@ var steps = []step{
 		name: "programs",
 		own:  []string{"files/", "simtest/expect/", "test/expect/", "go.mod"},
 		code: []string{
-			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "sim/programs/expected/", "sim/tools/sweep/probes.go",
+			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "sim/programs/expected/",
+			"sim/tools/sweep/probes.go",
 		},
 	},
 	{

@@ -29,7 +29,11 @@ var elsewhere = []exception{
 	{dir: "cmd/adapter", names: "TestFullFileSystemsAgainAndAgain", step: "end-to-end", long: true},
 	{dir: "cmd/adapter", names: "TestReleased.*", step: "upgrades"},
 	{dir: "sim/programs/clusterfile", names: "TestRealRunners", step: "suites"},
-	{dir: "sim/programs/binaries", names: "TestMappedMemoryIsLimited|TestADiskHasALimit|TestAHangIsNamedWithItsStack", step: "program-test", long: true},
+	{
+		dir:   "sim/programs/binaries",
+		names: "TestMappedMemoryIsLimited|TestADiskHasALimit|TestAHangIsNamedWithItsStack",
+		step:  "program-test", long: true,
+	},
 	{dir: "sim/cli", names: "TestGitBisectFindsTheCommit", step: "bisect"},
 	{dir: "simtest", names: "TestProgramsRunInAUsersModule", step: "test", long: true},
 	{dir: "test/chaos", names: "TestOverload", step: byHand}, // it needs 50 GB of the disk
@@ -50,8 +54,11 @@ var elsewhere = []exception{
 	{dir: "test/expect", names: "TestKitStory|TestProgramsStory|TestWholeStory", step: child},
 	{dir: "test/internal/faults", names: "TestProbesAsGoroutines", step: child},
 
-	{dir: "sim/programs/binaries", names: "TestFrequentCallsAreRedirected", step: "program-test", maySkip: true}, // no seccomp filter
-	{dir: "simtest/programs", names: "TestRealMachineIsAsOnLinux", step: "program-test", maySkip: true},          // IPv6
+	{
+		dir: "sim/programs/binaries", names: "TestFrequentCallsAreRedirected", step: "program-test",
+		maySkip: true, // no seccomp filter
+	},
+	{dir: "simtest/programs", names: "TestRealMachineIsAsOnLinux", step: "program-test", maySkip: true}, // IPv6
 	{dir: "examples/journal", names: ".*", step: "program-test"},
 	{dir: "examples/register", names: ".*", step: "program-test"},
 	{dir: "sim/programs/clusterfile", names: ".*", step: "program-test"},

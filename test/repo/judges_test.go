@@ -15,7 +15,9 @@ import (
 )
 
 // judged are the packages whose values make up a run. Oracles may read them, but must not change them.
-var judged = []string{"engine/...", "diskmodel", "netmodel", "sim", "sim/eventloop", "sim/world", "sim/cluster/view", "sim/schedule"}
+var judged = []string{
+	"diskmodel", "engine/...", "netmodel", "sim", "sim/cluster/view", "sim/eventloop", "sim/schedule", "sim/world",
+}
 
 // onlyRead has the methods with pointer receivers in these packages that oracles may call. "*" stands for all methods of a
 // type that was made for reading. Before you add one, check that it changes nothing that the run can notice.
@@ -80,7 +82,8 @@ func f(c *view.Cluster, g *view.Group, l view.Log, own []int) {
 	slices.Reverse(slices.Clone(g.Members))
 }
 `
-	_, loaded := load(t, map[string][]byte{filepath.Join(root, "checker/judge/planted/sample.go"): []byte(sample)}, "./checker/judge/planted")
+	overlay := map[string][]byte{filepath.Join(root, "checker/judge/planted/sample.go"): []byte(sample)}
+	_, loaded := load(t, overlay, "./checker/judge/planted")
 	var want []string
 	for i, line := range strings.Split(sample, "\n") {
 		if strings.HasSuffix(line, "// want") {

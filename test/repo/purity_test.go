@@ -16,7 +16,17 @@ import (
 
 // purePackages lists the packages that must be deterministic. sim/explore and sim/cli are not in
 // the list, because they run worker processes.
-var purePackages = []string{"./engine/...", "./checker/judge/...", "./sim/cluster/view", "./checker/judge/rehearsal", "./sim/world", "./sim/steps", "./sim/programs/rules", "./sim/programs/expected", "./sim/cluster/probes", "./internal/replicated", "./sim/runs", "./checker/excuse", "./sim/protocols", "./internal/stack", "./sim/schedule", "./sim/timeline", "./sim/cluster/clients", "./sim", "./sim/eventloop", "./netmodel", "./diskmodel", "./sim/cluster", "./scenarios/..."}
+var purePackages = []string{
+	"./checker/excuse", "./checker/judge/...",
+	"./diskmodel", "./netmodel",
+	"./engine/...",
+	"./internal/replicated", "./internal/stack",
+	"./scenarios/...",
+	"./sim", "./sim/eventloop", "./sim/protocols", "./sim/runs", "./sim/schedule", "./sim/steps", "./sim/timeline",
+	"./sim/world",
+	"./sim/cluster", "./sim/cluster/clients", "./sim/cluster/probes", "./sim/cluster/view",
+	"./sim/programs/expected", "./sim/programs/rules",
+}
 
 // notPure lists packages that are only for tests, and therefore need not be deterministic.
 var notPure = []string{"engine/env/envtest"}

@@ -93,7 +93,9 @@ func (r *Rehearsal) Recover() ([]checker.Rehearsed, error) { return r.recover(0)
 
 // recover is like Recover. Unless `steps` is 0, the process is killed after so many operations of the disk.
 func (r *Rehearsal) recover(steps int) (found []checker.Rehearsed, err error) {
-	loop, tasks, done := eventloop.New(r.scheduler), new(env.Tasks), false
+	loop := eventloop.New(r.scheduler)
+	tasks := new(env.Tasks)
+	done := false
 	err = errors.New("the recovery does not end")
 	loop.Panicked = func(value any) { err, done = fmt.Errorf("panic: %v", value), true }
 	r.disk.Observe(func(diskmodel.Step) {

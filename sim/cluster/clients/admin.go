@@ -203,7 +203,8 @@ func (a *Administrator) outcomeOf(what string, code int16, allowed ...int16) out
 // sees compares a value in an answer with what the administrator knows. If the answer may be old, earlier
 // values are possible, too.
 func (a *Administrator) sees(name, value string, mayBeOld bool) {
-	f, now := a.facts.of(name), a.c.Scheduler().Now()
+	f := a.facts.of(name)
+	now := a.c.Scheduler().Now()
 	switch _, known := f.known(); {
 	case f.mayBe(value):
 		if !a.excuses(unansweredChange, !known) {

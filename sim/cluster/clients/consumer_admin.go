@@ -144,7 +144,8 @@ func (a *groupOperator) commitWrongly() {
 	if a.coordinator != 0 {
 		q.seen.Offsets = append(q.seen.Offsets, checker.OffsetOp{
 			Commit: true, Group: a.group, Place: place(at), Member: request.MemberID, Generation: fences,
-			Offset: request.Topics[0].Partitions[0].Offset, Tag: tag, Client: a.conn.from, Call: q.next(), CallNs: a.c.Scheduler().Now(), Outcome: checker.Unknown,
+			Offset: request.Topics[0].Partitions[0].Offset, Tag: tag, Client: a.conn.from,
+			Call: q.next(), CallNs: a.c.Scheduler().Now(), Outcome: checker.Unknown,
 		})
 	}
 	op := len(q.seen.Offsets) - 1

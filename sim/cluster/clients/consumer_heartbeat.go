@@ -196,7 +196,8 @@ func (p *consumer) record(r *kmsg.ConsumerGroupHeartbeatResponse, still []held, 
 		last := &q.seen.Tenures[t.index]
 		last.Last, last.LastNs = sent, sentNs
 	}
-	now, nowNs := q.next(), p.c.Scheduler().Now()
+	now := q.next()
+	nowNs := p.c.Scheduler().Now()
 	for _, t := range partitionsOf(r) {
 		if slices.ContainsFunc(a.tenures, func(o held) bool { return o.topicPartition == t }) {
 			continue

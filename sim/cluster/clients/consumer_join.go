@@ -141,7 +141,8 @@ func text(s *string) string {
 func (p *consumer) assigned(request *kmsg.SyncGroupRequest, asked uint64, b []byte) {
 	q := p.seat.group.all
 	seen := checker.Assignment{
-		AtNs: p.c.Scheduler().Now(), Asked: asked, Stamp: q.next(), Group: p.group, Member: p.id, Instance: p.seat.instance, Generation: p.generation, ClaimedIn: p.since,
+		AtNs: p.c.Scheduler().Now(), Asked: asked, Stamp: q.next(),
+		Group: p.group, Member: p.id, Instance: p.seat.instance, Generation: p.generation, ClaimedIn: p.since,
 	}
 	var owned []*position
 	for _, partition := range p.partitionsIn(request, b) {

@@ -41,7 +41,8 @@ func (p *consumer) commit(wanted bool, then func()) {
 		part := &topic.Partitions[i]
 		q.seen.Offsets = append(q.seen.Offsets, checker.OffsetOp{
 			Commit: true, Group: p.group, Place: place(part.Partition), Member: p.id, Instance: p.seat.instance, Generation: p.generation,
-			Offset: part.Offset, Tag: *part.Metadata, Client: p.seat.number, Call: q.next(), CallNs: p.c.Scheduler().Now(), Outcome: checker.Unknown,
+			Offset: part.Offset, Tag: *part.Metadata, Client: p.seat.number,
+			Call: q.next(), CallNs: p.c.Scheduler().Now(), Outcome: checker.Unknown,
 		})
 	}
 	p.askCoordinator(request, coordinatorPatience, func(r kmsg.Response) {
@@ -73,7 +74,9 @@ func (g *groupClient) committed(q *Consumers, request *kmsg.OffsetCommitRequest,
 	}
 	for i := range a.Topics[0].Partitions {
 		op, code := &q.seen.Offsets[ops[i]], a.Topics[0].Partitions[i].ErrorCode
-		op.Return, op.ReturnNs, op.Outcome = q.next(), g.c.Scheduler().Now(), checker.Failed
+		op.Return = q.next()
+		op.ReturnNs = g.c.Scheduler().Now()
+		op.Outcome = checker.Failed
 		switch groups.Code(code) {
 		case groups.OK:
 			op.Outcome = checker.OK
@@ -145,7 +148,8 @@ func (g *groupClient) committedOffsets(q *Consumers, who asker, partitions []int
 		one.MemberID, one.MemberEpoch = who.member, who.epoch
 	}
 	request.Groups = append(request.Groups, one)
-	call, callNs := q.next(), g.c.Scheduler().Now()
+	call := q.next()
+	callNs := g.c.Scheduler().Now()
 	g.askCoordinator(request, coordinatorPatience, func(r kmsg.Response) {
 		if r == nil {
 			done(nil, 0)
@@ -160,7 +164,8 @@ func (g *groupClient) committedOffsets(q *Consumers, who asker, partitions []int
 			}
 			found[partition] = offset
 			op := checker.OffsetOp{
-				Group: g.group, Place: place(partition), Offset: offset, Call: call, Return: end, CallNs: callNs, ReturnNs: g.c.Scheduler().Now(),
+				Group: g.group, Place: place(partition), Offset: offset,
+				Call: call, Return: end, CallNs: callNs, ReturnNs: g.c.Scheduler().Now(),
 				Outcome: checker.OK, Client: g.conn.from,
 			}
 			if tag != nil {
@@ -205,7 +210,8 @@ type auditor struct {
 const auditorPatience = 4
 
 func newAuditor(g *consumerGroup, number int) *auditor {
-	c, draw := g.all.c, g.all.c.Scheduler().Rand("auditor", uint64(number))
+	c := g.all.c
+	draw := c.Scheduler().Rand("auditor", uint64(number))
 	conn := &kafkaConn{c: c, from: number, kafkaHabits: drawKafkaHabits(draw)}
 	return &auditor{groupClient: groupClient{c: c, conn: conn, draw: draw, group: g.id, patient: auditorPatience}, all: g.all, assigned: g.assigns}
 }

@@ -243,7 +243,8 @@ func (s *seat) plan() {
 
 // interrupt ends or pauses the member's process.
 func (s *seat) interrupt() {
-	k, p := s.group.all.c.Scheduler(), s.process
+	k := s.group.all.c.Scheduler()
+	p := s.process
 	away := s.draw.Duration(200*time.Millisecond, 12*time.Second)
 	switch kind := s.draw.Pick(4); {
 	case kind == 0:
@@ -266,7 +267,8 @@ func (s *seat) interrupt() {
 // Close is called when the load ends. It lets paused members continue, and starts some of those that are
 // away, so that each group has at least one member. After that, members neither join nor leave their group.
 func (q *Consumers) Close() {
-	q.closed, q.changed = true, q.c.Scheduler().Now()
+	q.closed = true
+	q.changed = q.c.Scheduler().Now()
 	for _, g := range q.groups {
 		for i, s := range g.seats {
 			if s.stray != nil {

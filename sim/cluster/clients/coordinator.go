@@ -47,7 +47,8 @@ func (g *groupClient) ask(node env.NodeID, request kmsg.Request, patience time.D
 		if at != nil {
 			at.Answered = groupAnswerText(r)
 		}
-		g.c.Scheduler().Record(sim.KindClient, uint64(g.conn.from)<<32|uint64(uint32(g.conn.correlation)), uint64(r.Key()), uint64(node), r.AppendTo(nil))
+		g.c.Scheduler().Record(sim.KindClient, uint64(g.conn.from)<<32|uint64(uint32(g.conn.correlation)),
+			uint64(r.Key()), uint64(node), r.AppendTo(nil))
 		once(r)
 	}, func(error) {
 		timer.Stop()

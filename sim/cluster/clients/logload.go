@@ -223,7 +223,8 @@ func (c *logClient) end(at int, out client.Outcome, digest []byte) *checker.Op {
 	l.stamp++
 	l.pending--
 	op := &l.ops[at]
-	op.Return, op.ReturnNs = l.stamp, l.cluster.Scheduler().Now()
+	op.Return = l.stamp
+	op.ReturnNs = l.cluster.Scheduler().Now()
 	op.Code, op.Node, op.Attempts, op.UnknownAttempts = int(out.Err), uint64(out.Node), out.Attempts, out.UnknownAttempts
 	switch {
 	case out.Err == engine.None:

@@ -101,7 +101,8 @@ func NewTransactions(c Cluster, consumers *Consumers, first int) *Transactions {
 	q, seats := &Transactions{c: c}, consumers.groups[len(consumers.groups)-1].seats
 	for i := range count {
 		q.ids = append(q.ids, &transactionalID{
-			all: q, name: fmt.Sprintf("writer-%d", i+1), number: first + i, seat: seats[i], draw: c.Scheduler().Rand("transactor", uint64(i)),
+			all: q, name: fmt.Sprintf("writer-%d", i+1), number: first + i, seat: seats[i],
+			draw: c.Scheduler().Rand("transactor", uint64(i)),
 		})
 	}
 	q.reader = newCommittedReader(q, first+count)
@@ -152,7 +153,8 @@ func (q *Transactions) sleep(t *env.Task, d time.Duration) {
 // Settle is called when the cluster has recovered. It waits until the abandoned transactions have ended. Then
 // each transactional id commits one more, and the reader reads everything.
 func (q *Transactions) Settle(open func() string) {
-	k, timeout := q.c.Scheduler(), int64(TransactionTimeout(&q.c.Schedule().Workload))
+	k := q.c.Scheduler()
+	timeout := int64(TransactionTimeout(&q.c.Schedule().Workload))
 	within, lastWithin := time.Duration(abortTime.Limit(2*timeout)), time.Duration(lastTransaction.Limit(8*timeout))
 	problem, deadline := "", k.Now()+sim.Time(within)
 	for k.Now() < deadline {

@@ -114,7 +114,8 @@ func (j *freshJob) commit(t *env.Task, id string, self identity) {
 	if _, code, _ := j.tell(t, &j.own, add); code != 0 {
 		return
 	}
-	one := freshCommit{kmsg.EndTxnRequest{TransactionalID: id, ProducerID: self.ID, ProducerEpoch: self.Epoch, Commit: true}, j.q.c.Scheduler().Now()}
+	commit := kmsg.EndTxnRequest{TransactionalID: id, ProducerID: self.ID, ProducerEpoch: self.Epoch, Commit: true}
+	one := freshCommit{commit, j.q.c.Scheduler().Now()}
 	if _, code, _ := j.tell(t, &j.own, &one.request); code == 0 {
 		j.commits = append(j.commits, one)
 	}
@@ -125,7 +126,8 @@ func (j *freshJob) repeat(t *env.Task, one *freshCommit) {
 	if code != noAnswer {
 		j.repeated++
 	}
-	if age := time.Duration(j.q.c.Scheduler().Now() - one.asked); code == invalidProducerIDMapping && (j.lost == "" || age < j.lostAt) {
+	age := time.Duration(j.q.c.Scheduler().Now() - one.asked)
+	if code == invalidProducerIDMapping && (j.lost == "" || age < j.lostAt) {
 		j.lost, j.lostAt = one.request.TransactionalID, age
 	}
 }

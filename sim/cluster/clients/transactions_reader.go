@@ -30,7 +30,10 @@ type reading struct {
 }
 
 func newCommittedReader(q *Transactions, number int) *committedReader {
-	r := &committedReader{router: newRouter(q, number, "", q.c.Scheduler().Rand("committed-reader", 0)), codec: kgo.DefaultDecompressor()}
+	r := &committedReader{
+		router: newRouter(q, number, "", q.c.Scheduler().Rand("committed-reader", 0)),
+		codec:  kgo.DefaultDecompressor(),
+	}
 	r.nearby = newNearby(q.c.Schedule(), number)
 	for range r.leaders {
 		r.positions, r.reads = append(r.positions, 0), append(r.reads, map[int64]reading{})

@@ -75,7 +75,8 @@ func (r *run) start(m *machine, v *Program, clock env.Clock, do func(func()), di
 		linux.Furnish(disk, m.user(v), slices.Concat(folders, m.files))
 	}
 	p.system, err = linux.NewMachine(linux.Config{
-		Host: m.host, Hosts: r.hosts, Scheduler: r.w.Scheduler, Net: r.w.Net, Disk: disk, Clock: r.dated(clock), Started: started,
+		Host: m.host, Hosts: r.hosts, Scheduler: r.w.Scheduler, Net: r.w.Net, Disk: disk,
+		Clock: r.dated(clock), Started: started,
 		Turn: p.turn, Exited: p.exited, Connection: p.connection, Refused: p.refuse, Ignored: p.ignore, Changing: p.changing,
 		Devices: devices, Output: p.wrote, Failed: r.abandon, Declined: p.decline,
 		Opened:  func(name string) { r.opened[name] = true },

@@ -99,7 +99,8 @@ func TestSixBugsAreSixCauses(t *testing.T) {
 	seeds := shorttest.ChooseLong(aroundTheRarest(t, 80), "1..1500")
 	const share = " --shrink 99%" // so much that shrinking ends because it is done, however fast the machine is
 	sweepAll := "sim sweep cluster.yaml --workers 1 --keep 0 --seeds " + seeds
-	out := sim(t, commands.Violated, sweepAll+share+" --report first.json --markdown causes.md --junit causes.xml", "the rarest first")
+	out := sim(t, commands.Violated, sweepAll+share+" --report first.json --markdown causes.md --junit causes.xml",
+		"the rarest first")
 	first, numbers := lastCauses(t)
 	if n := len(first.Causes); n > 8 || len(numbers) != len(bugs) || slices.ContainsFunc(bugs, func(bug string) bool { return numbers[bug] == nil }) {
 		t.Fatalf("%d causes, for the bugs %v:\n%s", n, numbers, out)

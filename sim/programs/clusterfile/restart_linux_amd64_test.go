@@ -14,7 +14,8 @@ func TestAServerThatIsNotRestartedFailsTheRun(t *testing.T) {
 	const server = "faults: none\nservers:\n  db:\n    run: sleep 1; echo no peer; exit 3\n    restart: "
 	for _, rest := range []string{"no", "no\n    ready: 'false'", "no\n    ports: [80]", "no\n    once: true"} {
 		write(t, "c.yaml", server+rest)
-		sim(t, commands.Violated, "sim run c.yaml --seed 1", "db stays down (restart: no): it exits with code 3: no peer")
+		sim(t, commands.Violated, "sim run c.yaml --seed 1",
+			"db stays down (restart: no): it exits with code 3: no peer")
 	}
 	write(t, "c.yaml", server+"on-failure:x")
 	if _, err := read("c.yaml"); err == nil || !strings.Contains(err.Error(), "as in on-failure:3") {

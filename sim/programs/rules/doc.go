@@ -1,7 +1,7 @@
 // Package rules has the rules for users' programs: which end of a process fails a run, how long a clean stop may
 // take, when a run is over, which places are slow, and which faults a seed draws. It does not know how a program runs,
-// or in which language it is written. That is the part of its two users: package binaries, which gives each program a real
-// process, and simtest/programs, whose programs are functions of a test.
+// or in which language it is written. That is the part of its two users: package binaries, which gives each program a
+// real process, and simtest/programs, whose programs are functions of a test.
 //
 // The zero values of Settings and of the options of Search are the rules for whole programs. Each field names a
 // difference on which tests of simtest/programs rely.

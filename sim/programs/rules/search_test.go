@@ -8,8 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
-// TestTheOptionsForTests checks what the manual says about the seeds of simtest/programs. Package binaries has the tests
-// of the search without these options.
+// TestTheOptionsForTests checks what the manual says about the seeds of simtest/programs. Package binaries has the
+// tests of the search without these options.
 func TestTheOptionsForTests(t *testing.T) {
 	const seeds = 600
 	search := Search{Servers: 3, Clients: 1, Kinds: schedule.UsualKinds(), Settle: time.Minute, ManyPieces: true, NoCallSites: true, DenseSlowPlaces: true, NoExtras: true}

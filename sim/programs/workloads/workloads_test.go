@@ -15,7 +15,8 @@ func TestTheArchiveHasTodaysSources(t *testing.T) {
 	if _, err := Unpack("", dir); err != nil {
 		t.Fatal(err)
 	}
-	today, unpacked := os.DirFS("../../../simtest"), os.DirFS(dir)
+	today := os.DirFS("../../../simtest")
+	unpacked := os.DirFS(dir)
 	want, err := Files(today)
 	if err != nil {
 		t.Fatal(err)

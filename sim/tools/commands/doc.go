@@ -1,5 +1,5 @@
-// Package commands has the commands of sim that work for any guest: run, explain, sweep, merge, report, shrink, replay and
-// list. A guest needs only its scenarios and the function that makes a run:
+// Package commands has the commands of sim that work for any guest: run, explain, sweep, merge, report, shrink,
+// replay and list. A guest needs only its scenarios and the function that makes a run:
 //
 //	code := cli.Run(ctx, explore.Registry{Scenarios: mine, Guest: run}, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 //

@@ -47,7 +47,8 @@ func (c Call) Simulate(r *Tool) {
 	defer setenv(inputsVariable, inputs)() // for the workers
 	defer setenv(callVariable, c.String())()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // with more than one processor, the order of goroutines would be chance
-	sweep.SelfArgs, commands.Program = c.args(), c.command()
+	sweep.SelfArgs = c.args()
+	commands.Program = c.command()
 	if flag.Arg(0) == sweep.WorkerCommand {
 		work(t, r)
 	}
