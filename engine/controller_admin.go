@@ -356,7 +356,8 @@ func (m *managed) submit(c metadata.Command) {
 		return
 	}
 	if leader := m.home.replica.Leader(); leader != 0 && leader != m.n.cfg.Node {
-		m.n.Send(leader, wire.Message{Group: metadataGroup, Own: &wire.Control{Kind: wire.ControlCommand, Data: metadata.AppendCommand(nil, c)}})
+		request := &wire.Request{Data: metadata.AppendCommand(nil, c)}
+		m.n.Send(leader, wire.Message{Group: metadataGroup, Control: request})
 	}
 }
 
@@ -410,7 +411,8 @@ func (m *managed) register() {
 func (m *managed) announceMove(me metadata.RegisterNode) {
 	for _, one := range m.nodes {
 		if one.ID != me.Node {
-			m.n.Send(one.ID, wire.Message{Group: metadataGroup, Own: &wire.Control{Kind: wire.ControlCommand, Data: metadata.AppendCommand(nil, me)}})
+			request := &wire.Request{Data: metadata.AppendCommand(nil, me)}
+			m.n.Send(one.ID, wire.Message{Group: metadataGroup, Control: request})
 		}
 	}
 }

@@ -9,7 +9,7 @@ import "github.com/lockstep-log/lockstep/engine/wire"
 // Known gap: a late copy is executed if it reaches a controller that has not given the answer, or has restarted or
 // forgotten the answer since.
 type answers struct {
-	byID  map[uint64]*wire.Control
+	byID  map[uint64]*wire.Answer
 	order []uint64 // the ids, the oldest first
 	bytes int
 }
@@ -22,9 +22,9 @@ const (
 )
 
 // remember keeps an answer, unless its command has one already, and forgets the oldest ones.
-func (a *answers) remember(o *wire.Control) {
+func (a *answers) remember(o *wire.Answer) {
 	if a.byID == nil {
-		a.byID = map[uint64]*wire.Control{}
+		a.byID = map[uint64]*wire.Answer{}
 	}
 	if a.byID[o.ID] != nil {
 		return

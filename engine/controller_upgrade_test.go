@@ -30,13 +30,14 @@ func (w *world) changeNotes(node env.NodeID, change func(*announce.Note)) {
 		}
 		changed := false
 		for i := range frame.Messages {
-			if o := frame.Messages[i].Own; from == node && o != nil && o.Kind == wire.ControlNodeStatus && len(o.Data) > 0 {
-				note, err := announce.Decode(o.Data)
+			if o, ok := frame.Messages[i].Control.(*wire.NodeStatus); ok && from == node && len(o.Note) > 0 {
+				note, err := announce.Decode(o.Note)
 				if err != nil {
 					w.t.Fatal(err)
 				}
 				change(&note)
-				o.Data, changed = note.Append(nil), true
+				o.Note = note.Append(nil)
+				changed = true
 			}
 		}
 		if !changed {

@@ -57,7 +57,7 @@ func (m *managed) passOn(c metadata.Command, timeout time.Duration, done func(Ad
 		done(AdminResponse{Err: Code(bad.Code), Text: bad.Text, Leader: m.home.leader()})
 		return
 	}
-	m.ask(c, timeout, func(o *wire.Control) {
+	m.ask(c, timeout, func(o *wire.Answer) {
 		r := AdminResponse{Leader: m.home.leader()}
 		switch {
 		case o == nil:
@@ -66,7 +66,8 @@ func (m *managed) passOn(c metadata.Command, timeout time.Duration, done func(Ad
 				r.Text += "; " + full
 			}
 		case o.Code != wire.OK:
-			r.Err, r.Text = Code(o.ErrorCode()), string(o.Data)
+			r.Err = Code(o.ErrorCode)
+			r.Text = string(o.Data)
 		default:
 			var err error
 			if r.Answer, err = metadata.DecodeAnswer(o.Data); err != nil {

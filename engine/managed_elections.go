@@ -80,7 +80,7 @@ func (m *managed) elect(e *election, now time.Duration) (code Code, ended bool) 
 		m.n.partitionOf(e.group).handToPreferred()
 	default:
 		e.next = now + askAgain
-		m.n.Send(status.Leader, wire.Message{Group: e.group, Own: &wire.Control{Kind: wire.ControlCommand}})
+		m.n.Send(status.Leader, wire.Message{Group: e.group, Control: &wire.Request{}})
 	}
 	return None, false
 }

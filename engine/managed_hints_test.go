@@ -12,7 +12,7 @@ import (
 func (w *world) countHints(h *host) map[env.NodeID]int {
 	hints := map[env.NodeID]int{}
 	w.loseIf(func(from, to env.NodeID, m wire.Message) bool {
-		if to == h.id && m.Own != nil && m.Own.IsNodeHint() {
+		if to == h.id && carries[*wire.NodeHint](m) {
 			hints[from]++
 		}
 		return false

@@ -9,11 +9,15 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
 
-// lose drops all messages of one kind that a node sends.
-func (w *world) lose(node env.NodeID, kind wire.ControlKind) {
-	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
-		return from == node && m.Own != nil && m.Own.Kind == kind
-	})
+// carries reports whether m is a control message of the type C.
+func carries[C wire.Control](m wire.Message) bool {
+	_, ok := m.Control.(C)
+	return ok
+}
+
+// lose drops all control messages of the type C that a node sends.
+func lose[C wire.Control](w *world, node env.NodeID) {
+	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool { return from == node && carries[C](m) })
 }
 
 // loseIf drops all messages for which `lost` returns true.
@@ -48,7 +52,7 @@ func TestASecondNodeRegistersLate(t *testing.T) {
 		}
 		h.start()
 	}
-	w.lose(2, wire.ControlCommand)
+	lose[*wire.Request](w, 2)
 	w.sleep(20 * time.Second)
 	w.rewrite = nil
 	w.active(2)

@@ -110,7 +110,7 @@ func (m *managed) reportLeaders(now time.Duration) {
 }
 
 func (m *managed) sendLeads(to env.NodeID, data []byte) {
-	m.n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlLeads, Data: data}})
+	m.n.Send(to, wire.Message{Control: &wire.Leads{Groups: data}})
 }
 
 // appendLead encodes one partition as uvarints: its group, the epoch, the number of in-sync

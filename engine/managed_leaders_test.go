@@ -24,7 +24,7 @@ func TestALostReportOfALeaderIsRepeated(t *testing.T) {
 	for range 2 {
 		from := w.leaderOf(g)
 		to := from.id%3 + 1
-		w.lose(to, wire.ControlLeads)
+		lose[*wire.Leads](w, to)
 		if code := ask(t, from, func(done func(engine.Code)) { from.node.TransferLeader("a", 0, to, done) }); code != engine.None {
 			t.Fatal(code)
 		}

@@ -96,7 +96,8 @@ func (m *managed) sendVoters(to env.NodeID) {
 			continue
 		}
 		c := metadata.RegisterNode{Node: one.Node, Address: m.nodes[i].Address, Rack: m.nodes[i].Rack}
-		m.n.Send(to, wire.Message{Group: metadataGroup, Own: wire.NodeHint(metadata.AppendCommand(nil, c))})
+		hint := &wire.NodeHint{Registration: metadata.AppendCommand(nil, c)}
+		m.n.Send(to, wire.Message{Group: metadataGroup, Control: hint})
 	}
 }
 

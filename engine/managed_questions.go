@@ -21,15 +21,15 @@ type question struct {
 	command        metadata.Command
 	asked          env.NodeID // node that was last asked; 0 if it has answered that it does not lead
 	deadline, next time.Duration
-	done           func(*wire.Control) // called with the answer, or with nil if there was none in time
+	done           func(*wire.Answer) // called with the answer, or with nil if there was none in time
 }
 
 // ask sends a question to the controller. If this node is the controller, it answers the question
 // itself.
-func (m *managed) ask(c metadata.Command, timeout time.Duration, done func(*wire.Control)) {
+func (m *managed) ask(c metadata.Command, timeout time.Duration, done func(*wire.Answer)) {
 	n := m.n
 	if len(m.questions)+len(m.barriers) >= n.cfg.MaxWaiters {
-		done(wire.Rejection(int16(ThrottlingQuotaExceeded), ""))
+		done(failedAnswer(ThrottlingQuotaExceeded, ""))
 		return
 	}
 	now := n.env.Clock.Monotonic()
@@ -63,10 +63,11 @@ func (m *managed) sendQuestion(q *question, now time.Duration) {
 	default:
 		q.asked, q.next = leader, now+askAgain
 		if leader == m.n.cfg.Node {
-			m.reply(m.wording(q.command, leader), func(o *wire.Control) { m.settleQuestion(q.id, o) })
+			m.reply(m.wording(q.command, leader), func(o *wire.Answer) { m.settleQuestion(q.id, o) })
 			return
 		}
-		m.n.Send(leader, wire.Message{Group: metadataGroup, Own: &wire.Control{Kind: wire.ControlCommand, ID: q.id, Data: m.wording(q.command, leader)}})
+		request := &wire.Request{ID: q.id, Data: m.wording(q.command, leader)}
+		m.n.Send(leader, wire.Message{Group: metadataGroup, Control: request})
 	}
 }
 
@@ -84,7 +85,7 @@ func (m *managed) wording(c metadata.Command, controller env.NodeID) []byte {
 
 // settleQuestion handles the answer to a question. If the node that was asked does not lead, or
 // cannot answer now, the question is sent again at the next tick, to the node that leads then.
-func (m *managed) settleQuestion(id uint64, o *wire.Control) {
+func (m *managed) settleQuestion(id uint64, o *wire.Answer) {
 	i := slices.IndexFunc(m.questions, func(q *question) bool { return q.id == id })
 	if i < 0 {
 		return
@@ -114,12 +115,12 @@ func (m *managed) failQuestions() {
 
 // reply answers a question that a node has sent to the controller. The answer is wire.NotHere if
 // this node is not the controller, or cannot answer now.
-func (m *managed) reply(data []byte, done func(*wire.Control)) {
+func (m *managed) reply(data []byte, done func(*wire.Answer)) {
 	if len(data) == 0 {
 		m.n.ReadBarrier(metadataGroup, askAgain, func(c Code) {
-			o := &wire.Control{Kind: wire.ControlAnswer, Index: m.home.replica.AppliedIndex()}
+			o := &wire.Answer{Index: m.home.replica.AppliedIndex()}
 			if c != None {
-				o = &wire.Control{Kind: wire.ControlAnswer, Code: wire.NotHere}
+				o = &wire.Answer{Code: wire.NotHere}
 			}
 			done(o)
 		})
@@ -127,45 +128,44 @@ func (m *managed) reply(data []byte, done func(*wire.Control)) {
 	}
 	c, err := metadata.DecodeCommand(data)
 	if err != nil {
-		done(wire.Rejection(metadata.InvalidRequest, err.Error()))
+		done(failedAnswer(Code(metadata.InvalidRequest), err.Error()))
 		return
 	}
 	m.n.administer(c, askAgain, func(r AdminResponse) {
-		o := &wire.Control{Kind: wire.ControlAnswer, Index: r.index}
+		o := &wire.Answer{Index: r.index}
 		switch {
 		case r.Err == None:
 			o.Data = metadata.AppendAnswer(nil, r.Answer)
 		case r.Text == "" || r.Err.Transient():
 			// There is no definite result yet, and the command may still take effect. This answer
 			// causes the question to be sent again.
-			o = &wire.Control{Kind: wire.ControlAnswer, Code: wire.NotHere}
+			o = &wire.Answer{Code: wire.NotHere}
 		default:
-			o = wire.Rejection(int16(r.Err), r.Text)
+			o = failedAnswer(r.Err, r.Text)
 			o.Index = r.index
 		}
 		done(o)
 	})
 }
 
-// receive handles a message that another node has sent to the managed part of this node.
-func (m *managed) receive(from env.NodeID, o *wire.Control) {
+// failedAnswer returns the answer that refuses a question. The text is for people.
+func failedAnswer(code Code, text string) *wire.Answer {
+	return &wire.Answer{Code: wire.Failed, ErrorCode: int32(code), Data: []byte(text)}
+}
+
+// receiveQuestion handles a request that another node has sent to the controller.
+func (m *managed) receiveQuestion(from env.NodeID, o *wire.Request) {
 	switch {
-	case o.IsNodeHint():
-		m.receiveVoter(from, o.Data)
-	case o.Kind == wire.ControlAnswer:
-		m.settleQuestion(o.ID, o)
-	case o.Kind == wire.ControlLeads:
-		m.receiveLeaders(from, o.Data)
 	case m.answered.byID[o.ID] != nil:
-		m.n.Send(from, wire.Message{Group: metadataGroup, Own: m.answered.byID[o.ID]})
+		m.n.Send(from, wire.Message{Group: metadataGroup, Control: m.answered.byID[o.ID]})
 	case o.ID != 0:
 		command := len(o.Data) > 0
-		m.reply(o.Data, func(answer *wire.Control) {
+		m.reply(o.Data, func(answer *wire.Answer) {
 			answer.ID = o.ID
 			if command && answer.Code != wire.NotHere {
 				m.answered.remember(answer)
 			}
-			m.n.Send(from, wire.Message{Group: metadataGroup, Own: answer})
+			m.n.Send(from, wire.Message{Group: metadataGroup, Control: answer})
 		})
 	case m.home.replica.Leading():
 		if c, err := metadata.DecodeCommand(o.Data); err == nil {
@@ -190,12 +190,12 @@ func (n *Node) ClusterBarrier(timeout time.Duration, done func(Code)) {
 		return
 	}
 	deadline := n.env.Clock.Monotonic() + min(orDefault(timeout, n.cfg.ProduceTimeout), maxWait)
-	m.ask(nil, timeout, func(o *wire.Control) {
+	m.ask(nil, timeout, func(o *wire.Answer) {
 		switch {
 		case o == nil:
 			done(RequestTimedOut)
 		case o.Code != wire.OK:
-			done(Code(o.ErrorCode()))
+			done(Code(o.ErrorCode))
 		default:
 			n.readiness.ControllerAnswered(o.Index)
 			m.barriers = append(m.barriers, barrier{o.Index, deadline, done})

@@ -59,10 +59,6 @@ func (n *Node) announceToAll() {
 }
 
 func (n *Node) announce(to env.NodeID) {
-	code := wire.OK
-	if n.space.out {
-		code = wire.Full
-	}
 	note := announce.Note{Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
 	n.tellClock(&note)
 	note.Progress = n.progressFor(to)
@@ -80,7 +76,7 @@ func (n *Node) announce(to env.NodeID) {
 	if m := n.managed; m != nil && m.home.replica.Leading() {
 		n.peers.TellOffline(&note, m.home.replica.Term())
 	}
-	n.Send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Code: code, Data: note.Append(nil)}})
+	n.Send(to, wire.Message{Control: &wire.NodeStatus{DiskFull: n.space.out, Note: note.Append(nil)}})
 }
 
 // EveryNodeKnows reports whether every node of the cluster has a feature, so that messages and commands may use it.

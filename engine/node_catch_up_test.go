@@ -130,7 +130,7 @@ func TestANodeWaitsUntilAReplicaHasLearntOfItsRemoval(t *testing.T) {
 
 	began, lost := w.k.Now(), 0
 	w.loseIf(func(_, to env.NodeID, m wire.Message) bool {
-		if m.Own == nil || m.Own.Kind != wire.ControlRemoved || m.Group != g || to != h.id || time.Duration(w.k.Now()-began) > 2*lostEvery {
+		if !carries[*wire.Removed](m) || m.Group != g || to != h.id || time.Duration(w.k.Now()-began) > 2*lostEvery {
 			return false
 		}
 		lost++
@@ -277,7 +277,7 @@ func waitsForLearner(t *testing.T, w *world) {
 	}
 	group := w.nodes[0].statusOf("t", 0).Group
 	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool {
-		return m.Group == group && m.Own != nil && m.Own.Kind == wire.ControlCommand && h.statusOf("t", 0).HighWatermark <= 0
+		return m.Group == group && carries[*wire.Request](m) && h.statusOf("t", 0).HighWatermark <= 0
 	})
 	h.start()
 	h.caughtUp()
@@ -302,7 +302,7 @@ func TestANodeWaitsForTheVoteOfALearnerForLessThanHalfAMinute(t *testing.T) {
 		h.restart()
 		w.sleep(15 * time.Second)
 		w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
-			lost := losses > 0 && from == h.id && m.Group == g && m.Own != nil && m.Own.Kind == wire.ControlCommand
+			lost := losses > 0 && from == h.id && m.Group == g && carries[*wire.Request](m)
 			if lost {
 				losses--
 			}

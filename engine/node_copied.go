@@ -96,6 +96,10 @@ func (n *Node) withholds(m wire.Message) bool {
 	if !n.marks.origin.copied {
 		return false
 	}
-	o := m.Own
-	return o == nil || (o.Kind != wire.ControlNodeStatus && o.Kind != wire.ControlProbe && !o.IsIncarnationReminder())
+	switch m.Control.(type) {
+	case *wire.NodeStatus, *wire.Probe, *wire.IncarnationReminder:
+		return false
+	default:
+		return true
+	}
 }

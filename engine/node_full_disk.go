@@ -160,7 +160,7 @@ func (n *Node) reviewSpace() {
 // snapshot.
 func (p *partition) tellStart(node env.NodeID) {
 	if p.leads() && p.log != nil && p.log.StartOffset() > 0 && p.replica.Behind(node) {
-		p.node.Send(node, wire.Message{Group: p.spec.Group, Own: &wire.Control{Kind: wire.ControlStart, Offset: p.log.StartOffset()}})
+		p.node.Send(node, wire.Message{Group: p.spec.Group, Control: &wire.LogStart{Offset: p.log.StartOffset()}})
 	}
 }
 

@@ -277,8 +277,8 @@ func TestANewControllerIsNotOffline(t *testing.T) {
 	old, second, unheard := w.roles()
 	var offline []uint64
 	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
-		if m.Own != nil && m.Own.Kind == wire.ControlNodeStatus {
-			if note, err := announce.Decode(m.Own.Data); err == nil && note.Term > 0 {
+		if o, ok := m.Control.(*wire.NodeStatus); ok {
+			if note, err := announce.Decode(o.Note); err == nil && note.Term > 0 {
 				offline = note.Offline
 			}
 		}

@@ -29,7 +29,7 @@ type unsent struct {
 
 type unsentAnswer struct {
 	to       env.NodeID
-	whole    *wire.Control
+	whole    *wire.Answer
 	deadline time.Duration
 }
 
@@ -41,7 +41,7 @@ func (n *Node) answerPiece() int { return min(n.cfg.MaxBatchBytes, maxAnswerPiec
 
 // hold keeps a large answer. If there are too many, the oldest ones are dropped, and the nodes that were
 // fetching them ask again or give up.
-func (n *Node) hold(to env.NodeID, answer *wire.Control) {
+func (n *Node) hold(to env.NodeID, answer *wire.Answer) {
 	u := &n.unsent
 	for len(u.answers) > 0 && u.bytes+len(answer.Data) > unsentBytes {
 		n.drop(drops.MessageQueueFull, u.answers[0].to)
@@ -72,8 +72,8 @@ func (n *Node) sendPiece(to env.NodeID, g env.GroupID, id uint64, at int64) {
 	u := &n.unsent
 	i := slices.IndexFunc(u.answers, func(a unsentAnswer) bool { return a.to == to && a.whole.ID == id })
 	if i < 0 || at >= int64(len(u.answers[i].whole.Data)) {
-		n.Send(to, wire.Message{Group: g, Own: &wire.Control{
-			Kind: wire.ControlAnswer, ID: id, Code: wire.Failed, Count: uint32(RequestTimedOut), Bytes: 1,
+		n.Send(to, wire.Message{Group: g, Control: &wire.Answer{
+			ID: id, Code: wire.Failed, ErrorCode: int32(RequestTimedOut), Unknown: true,
 		}})
 		return
 	}
@@ -83,20 +83,20 @@ func (n *Node) sendPiece(to env.NodeID, g env.GroupID, id uint64, at int64) {
 	if at+int64(len(piece.Data)) == int64(len(one.whole.Data)) {
 		u.drop(i)
 	}
-	n.Send(to, wire.Message{Group: g, Own: piece})
+	n.Send(to, wire.Message{Group: g, Control: piece})
 }
 
 // receivePiece adds a piece to those that have arrived, and asks for the next one. It returns the whole
 // data once it is complete.
-func (n *Node) receivePiece(g env.GroupID, p *passed, o *wire.Control) (data []byte, whole bool) {
-	total, at := o.Position()
-	if at != int64(len(p.begun)) {
+func (n *Node) receivePiece(g env.GroupID, p *passed, o *wire.Answer) (data []byte, whole bool) {
+	if o.Position != int64(len(p.begun)) {
 		return nil, false // a repeated message
 	}
-	if p.begun = append(p.begun, o.Data...); int64(len(p.begun)) >= total {
+	if p.begun = append(p.begun, o.Data...); int64(len(p.begun)) >= o.TotalBytes {
 		return p.begun, true
 	}
 	p.deadline = n.env.Clock.Monotonic() + pieceTime
-	n.Send(p.to, wire.Message{Group: g, Own: wire.RequestPiece(p.id, int64(len(p.begun)))})
+	next := &wire.Request{ID: p.id, Kind: wire.NextPiece, Position: int64(len(p.begun))}
+	n.Send(p.to, wire.Message{Group: g, Control: next})
 	return nil, false
 }

@@ -267,7 +267,7 @@ func TestANodeThatHasMissedTheReportOfALeaderNamesAReplica(t *testing.T) {
 	outsider := w.nodes[3]
 	w.place("t", w.nodes[:3]...)
 	w.sleep(time.Second)
-	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return carries[*wire.Leads](m) })
 	old.crash()
 	w.sleep(2 * time.Second)
 	if outage := w.longestOutage("t", 20*time.Second, outsider); outage > 2*time.Second {
@@ -277,7 +277,7 @@ func TestANodeThatHasMissedTheReportOfALeaderNamesAReplica(t *testing.T) {
 
 func TestANodeThatHasMissedTheFirstReportOfALeaderNamesAReplica(t *testing.T) {
 	w := kafkaCluster(t, 4, nil)
-	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return carries[*wire.Leads](m) })
 	w.place("t", w.nodes[:3]...)
 	w.sleep(time.Second)
 	if outage := w.longestOutage("t", 9*time.Second, w.nodes[3]); outage > 2*time.Second {
@@ -308,7 +308,7 @@ func TestANodeThatHasMissedTheReportAfterAMoveNamesTheNewReplica(t *testing.T) {
 	old, next, outsider := w.roles()
 	w.administer(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{old.id}}})
 	w.until(func() bool { return outsider.names("t") == old.id }, "first leader")
-	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlLeads })
+	w.loseIf(func(_, _ env.NodeID, m wire.Message) bool { return carries[*wire.Leads](m) })
 	w.move(old.partition("t").Group, next.id)
 	w.until(func() bool { return w.leads(next.id, "t") }, "end of the move")
 	if outage := w.longestOutage("t", 9*time.Second, outsider); outage > 2*time.Second {

@@ -81,8 +81,8 @@ func (n *Node) trusts(f *wire.Frame) bool {
 	}
 	// Two nodes on snapshots may refuse each other. They must still learn about themselves.
 	for _, m := range f.Messages {
-		if m.Own != nil && m.Own.IsIncarnationReminder() && m.Own.Index != 0 {
-			n.remindedOfMark(m.Own)
+		if o, ok := m.Control.(*wire.IncarnationReminder); ok && o.Position != 0 {
+			n.remindedOfMark(o)
 		}
 	}
 	return false
@@ -101,7 +101,7 @@ func (n *Node) hasAllMarks(f *wire.Frame, known *peerMark) bool {
 			n.announce(f.From) // this node has restarted, which the stamp of the answer shows
 			return false
 		case journal.Lacks(f.Stamp.History, s.mark):
-			n.Send(f.From, wire.Message{Own: markReminder(s)})
+			n.Send(f.From, wire.Message{Control: markReminder(s)})
 			return false
 		}
 	}
@@ -129,17 +129,16 @@ func (n *Node) noteMark(f *wire.Frame) {
 }
 
 // markReminder returns the message that tells a node how far its journal has been.
-func markReminder(s sighting) *wire.Control {
-	o := wire.IncarnationReminder(s.disk, s.mark.Incarnation)
-	o.Term = s.mark.Era
-	o.Index = s.mark.Position
-	return o
+func markReminder(s sighting) *wire.IncarnationReminder {
+	return &wire.IncarnationReminder{
+		Disk: s.disk, Incarnation: s.mark.Incarnation, Era: s.mark.Era, Position: s.mark.Position,
+	}
 }
 
 // remindedOfMark ends the node if its journal lacks the mark in a reminder. The reminder may also answer a late
 // frame of an earlier process.
-func (n *Node) remindedOfMark(o *wire.Control) {
-	seen := journal.Mark{Incarnation: o.Incarnation, Era: o.Term, Position: o.Index}
+func (n *Node) remindedOfMark(o *wire.IncarnationReminder) {
+	seen := journal.Mark{Incarnation: o.Incarnation, Era: o.Era, Position: o.Position}
 	if o.Disk == n.journal.Disk() && journal.Lacks(n.journal.History(), seen) {
 		n.endAsOldCopy(lacking(seen), true)
 	}

@@ -93,7 +93,7 @@ func (n *Node) learnProgress(all []announce.Progress) {
 		// A process that was accepted without this knowledge checks the mark itself.
 		p, _ := n.peers.Process(node)
 		if p.Disk == s.disk && p.Incarnation != s.mark.Incarnation && n.peers.FramesArrive(node, now) {
-			n.Send(node, wire.Message{Own: markReminder(s)})
+			n.Send(node, wire.Message{Control: markReminder(s)})
 		}
 	}
 }

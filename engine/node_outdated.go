@@ -67,7 +67,8 @@ func (n *Node) withReminder(to env.NodeID, messages []wire.Message) []wire.Messa
 		!slices.ContainsFunc(messages, func(m wire.Message) bool { return m.Raft != nil }) {
 		return messages
 	}
-	return append([]wire.Message{{Own: wire.IncarnationReminder(registered.Disk, registered.Incarnation)}}, messages...)
+	reminder := &wire.IncarnationReminder{Disk: registered.Disk, Incarnation: registered.Incarnation}
+	return append([]wire.Message{{Control: reminder}}, messages...)
 }
 
 // remind sends another node the latest incarnation of that node's disk, as far as this node knows.
@@ -75,7 +76,7 @@ func (n *Node) withReminder(to env.NodeID, messages []wire.Message) []wire.Messa
 // result of the other node's Journal.Disk. If the incarnation comes from the metadata, `disk` is
 // the result of the other node's Journal.Life.
 func (n *Node) remind(node env.NodeID, disk, incarnation uint64) {
-	n.Send(node, wire.Message{Own: wire.IncarnationReminder(disk, incarnation)})
+	n.Send(node, wire.Message{Control: &wire.IncarnationReminder{Disk: disk, Incarnation: incarnation}})
 }
 
 // reminded handles the message that the method `remind` of another node has sent. The parameter

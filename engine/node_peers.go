@@ -80,10 +80,10 @@ func (n *Node) peerRestarted(node env.NodeID) {
 }
 
 // receiveStatus handles the message in which a node announces itself. Nodes of the first release send no note in it.
-func (n *Node) receiveStatus(from env.NodeID, o *wire.Control) {
-	status := peers.Status{DiskFull: o.Code == wire.Full}
-	if len(o.Data) > 0 {
-		note, err := announce.Decode(o.Data)
+func (n *Node) receiveStatus(from env.NodeID, o *wire.NodeStatus) {
+	status := peers.Status{DiskFull: o.DiskFull}
+	if len(o.Note) > 0 {
+		note, err := announce.Decode(o.Note)
 		if err != nil {
 			n.drop(drops.MessageMalformed, from)
 			return

@@ -42,26 +42,27 @@ func (n *Node) probeLinks(now time.Duration) {
 		if one.From == n.cfg.Node {
 			n.sendPadding(one.To, id, n.cfg.Node)
 		} else {
-			n.Send(one.From, wire.Message{Own: wire.Probe(wire.ProbeAsk, id, one.To)})
+			n.Send(one.From, wire.Message{Control: &wire.Probe{Step: wire.ProbeAsk, ID: id, Node: one.To}})
 		}
 	}
 }
 
 func (n *Node) sendPadding(to env.NodeID, id uint64, reportTo env.NodeID) {
-	o := wire.Probe(wire.ProbePadding, id, reportTo)
-	o.Data = probePadding[:n.probeBytes()]
-	n.Send(to, wire.Message{Own: o})
+	o := &wire.Probe{Step: wire.ProbePadding, ID: id, Node: reportTo, Padding: probePadding[:n.probeBytes()]}
+	n.Send(to, wire.Message{Control: o})
 }
 
 // receiveProbe takes the next step of a probe.
-func (n *Node) receiveProbe(from env.NodeID, o *wire.Control) {
-	switch step, node := o.ProbeStep(); {
+func (n *Node) receiveProbe(from env.NodeID, o *wire.Probe) {
+	step := o.Step
+	node := o.Node
+	switch {
 	case step == wire.ProbeAsk && n.peers.Knows(node, announce.Links):
 		n.sendPadding(node, o.ID, from)
 	case step == wire.ProbePadding && n.peers.Knows(node, announce.Links):
-		n.Send(node, wire.Message{Own: wire.Probe(wire.ProbeArrived, o.ID, from)})
+		n.Send(node, wire.Message{Control: &wire.Probe{Step: wire.ProbeArrived, ID: o.ID, Node: from}})
 		if node == from {
-			n.Send(node, wire.Message{Own: wire.Probe(wire.ProbeEcho, o.ID, from)})
+			n.Send(node, wire.Message{Control: &wire.Probe{Step: wire.ProbeEcho, ID: o.ID, Node: from}})
 		}
 	case step == wire.ProbeArrived, step == wire.ProbeEcho:
 		n.peers.ProbeArrived(o.ID, peers.Probe{From: node, To: from}, step == wire.ProbeEcho, n.env.Clock.Monotonic())

@@ -50,7 +50,7 @@ func (n *Node) Receive(from env.NodeID, lane env.Lane, b []byte) {
 		switch {
 		case n.withholds(m):
 			n.drop(drops.FrameEarly, from)
-		case m.Own != nil:
+		case m.Control != nil:
 			n.receiveControl(&frame, p, m)
 		case p != nil:
 			detach(m.Raft.GetEntries(), len(b))
@@ -94,80 +94,89 @@ func (n *Node) Dropped() drops.Counts { return n.dropped }
 // receiveControl handles a message of the engine itself, as opposed to a message of raft. p is nil if
 // this node does not host the group.
 func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
-	o := m.Own
-	switch o.Kind {
-	case wire.ControlFetch, wire.ControlChunk:
+	forController := n.managed != nil && m.Group == metadataGroup // static clusters have no metadata group
+	switch o := m.Control.(type) {
+	case *wire.Fetch, *wire.DamageReport, *wire.Chunk:
 		n.ship.Receive(f.From, m)
-		return
-	case wire.ControlNodeStatus:
+	case *wire.NodeStatus:
 		n.receiveStatus(f.From, o)
-		return
-	case wire.ControlProbe:
+	case *wire.Probe:
 		n.receiveProbe(f.From, o)
-		return
-	case wire.ControlHeartbeats, wire.ControlHeard:
+	case *wire.Heartbeats:
 		replica.ReceiveHeartbeats(n, n.replicaOf, f, o, n.env.Clock.Monotonic())
-		return
-	case wire.ControlBeat:
+	case *wire.Heard:
+		replica.ReceiveHeard(n.replicaOf, f, o, n.env.Clock.Monotonic())
+	case *wire.Beat:
 		if n.idle != nil {
 			n.idle.Receive(f.From, f.Disk, f.Incarnation, o)
 		}
-		return
-	case wire.ControlCommand, wire.ControlAnswer, wire.ControlLeads:
-		n.receiveCommand(f.From, p, m)
-		return
+	case *wire.IncarnationReminder:
+		if o.Position != 0 {
+			n.remindedOfMark(o)
+		} else {
+			n.reminded(o.Disk, o.Incarnation)
+		}
+	case *wire.Request:
+		switch {
+		case forController:
+			n.managed.receiveQuestion(f.From, o)
+		case o.ID != 0:
+			n.receiveRequest(f.From, m.Group, o)
+		case p != nil && m.Group != metadataGroup:
+			p.handToPreferred()
+		}
+	case *wire.Answer:
+		if forController {
+			n.managed.settleQuestion(o.ID, o)
+		} else {
+			n.receiveAnswer(f.From, m.Group, o)
+		}
+	case *wire.NodeHint:
+		if n.managed != nil {
+			n.managed.receiveVoter(f.From, o.Registration)
+		}
+	case *wire.Leads:
+		if n.managed != nil {
+			n.managed.receiveLeaders(f.From, o.Groups)
+		}
 	default:
+		if p == nil {
+			n.drop(drops.MessageNoReplica, f.From)
+			return
+		}
+		p.receiveControl(f, o)
 	}
-	if p == nil {
-		n.drop(drops.MessageNoReplica, f.From)
-		return
-	}
-	switch o.Kind {
-	case wire.ControlLost:
+}
+
+// receiveControl handles a control message for this node's replica of a group.
+func (p *partition) receiveControl(f *wire.Frame, c wire.Control) {
+	switch o := c.(type) {
+	case *wire.Lost:
 		if o.Disk == f.Disk && o.Incarnation == f.Incarnation {
 			p.lost(f.From, o)
 		}
-	case wire.ControlGrant:
+	case *wire.Grant:
 		p.granted(o)
-	case wire.ControlCompare:
+	case *wire.DigestRequest, *wire.DigestAnswer, *wire.Diverged, *wire.UnknownComparison:
 		p.replica.Compare(f.From, o)
-	case wire.ControlStart:
+	case *wire.LogStart:
 		p.trimAhead(o.Offset)
-	default:
-		if o.Kind == wire.ControlSnapStatus && o.Code == wire.Full {
+	case *wire.SnapshotStatus:
+		if o.Code == wire.Full {
 			p.tellStart(f.From)
 		}
-		p.replica.Own(f.From, o)
-		if o.Kind == wire.ControlLeaving && n.managed != nil && p == n.managed.home && !p.replica.Leading() {
+		p.replica.ReceiveControl(f.From, o)
+	case *wire.Leaving:
+		p.replica.ReceiveControl(f.From, o)
+		if m := p.node.managed; m != nil && p == m.home && !p.replica.Leading() {
 			// The sender asks whether its replica was removed. If the sender knows of the removal
 			// already, it asks whether the replica may stop. Only the leader can answer these
 			// questions. The sender may be unable to find the leader, so this node sends it the
 			// addresses of the voters.
-			n.managed.sendVoters(f.From)
+			m.sendVoters(f.From)
 		}
-	}
-}
-
-// receiveCommand handles a command for the node, or an answer to one. p is nil if this node does not host the group.
-func (n *Node) receiveCommand(from env.NodeID, p *partition, m wire.Message) {
-	o := m.Own
-	switch {
-	case o.IsIncarnationReminder() && o.Index != 0:
-		n.remindedOfMark(o)
-	case o.IsIncarnationReminder():
-		n.reminded(o.Disk, o.Incarnation)
-	case o.ID != 0 && (n.managed == nil || m.Group != metadataGroup): // static clusters have no metadata group
-		if o.Kind == wire.ControlCommand {
-			n.receiveRequest(from, m.Group, o)
-		} else {
-			n.receiveAnswer(from, m.Group, o)
-		}
-	case o.Kind == wire.ControlCommand && m.Group != metadataGroup:
-		if p != nil {
-			p.handToPreferred()
-		}
-	case n.managed != nil:
-		n.managed.receive(from, o)
+	default:
+		p.replica.ReceiveControl(f.From, o)
 	}
 }
 

@@ -118,8 +118,8 @@ func TestDropsAreCountedByReason(t *testing.T) {
 	expect(drops.FrameForeign, changed(func(f *wire.Frame) { f.Cluster++ }))
 	expect(drops.FrameOutdated, changed(func(f *wire.Frame) { f.Incarnation-- }))
 	expect(drops.MessageNoReplica, with(entryFor(2, 1, "lost")))
-	expect(drops.MessageMalformed, with(wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus, Data: []byte{1}}}))
-	expect(drops.MessageLate, with(wire.Message{Group: 1, Own: &wire.Control{Kind: wire.ControlAnswer, ID: 5}}))
+	expect(drops.MessageMalformed, with(wire.Message{Control: &wire.NodeStatus{Note: []byte{1}}}))
+	expect(drops.MessageLate, with(wire.Message{Group: 1, Control: &wire.Answer{ID: 5}}))
 }
 
 func TestNoDamagedFrameReachesAGroup(t *testing.T) {

@@ -97,7 +97,7 @@ func (n *Node) request(g env.GroupID, kind wire.RequestKind, data []byte, timeou
 	now := n.env.Clock.Monotonic()
 	timeout = min(orDefault(timeout, n.cfg.ProduceTimeout), maxWait)
 	q.waiting = append(q.waiting, passed{id: q.last, group: g, to: leader, sent: now, deadline: now + timeout, done: done})
-	n.Send(leader, wire.Message{Group: g, Own: wire.Request(kind, q.last, timeout, data)})
+	n.Send(leader, wire.Message{Group: g, Control: &wire.Request{ID: q.last, Kind: kind, Timeout: timeout, Data: data}})
 }
 
 // knownLeader returns the node that leads a group according to this node's replica, or else to other nodes.
@@ -205,31 +205,31 @@ func (p *partition) export(r ProposeResponse, done func(ProposeResponse)) {
 }
 
 // receiveRequest serves a request that another node has passed on.
-func (n *Node) receiveRequest(from env.NodeID, g env.GroupID, o *wire.Control) {
-	kind := o.RequestKind()
+func (n *Node) receiveRequest(from env.NodeID, g env.GroupID, o *wire.Request) {
+	kind := o.Kind
 	switch {
 	case kind == wire.NextPiece:
-		n.sendPiece(from, g, o.ID, o.Offset)
+		n.sendPiece(from, g, o.ID, o.Position)
 		return
 	case kind == wire.Command && len(o.Data) > 0 && !n.peers.FirstArrival(from, o.ID):
 		return // the first message is answered
 	case kind == wire.WholeState && n.unsent.full():
-		n.Send(from, wire.Message{Group: g, Own: &wire.Control{
-			Kind: wire.ControlAnswer, ID: o.ID, Code: wire.Failed, Count: uint32(ThrottlingQuotaExceeded), Term: uint64(n.cfg.Node),
+		n.Send(from, wire.Message{Group: g, Control: &wire.Answer{
+			ID: o.ID, Code: wire.Failed, ErrorCode: int32(ThrottlingQuotaExceeded), Leader: n.cfg.Node,
 		}})
 		return
 	}
-	n.serveRequest(from, g, kind, o.Data, time.Duration(o.Offset), func(r ProposeResponse) {
-		answer := &wire.Control{Kind: wire.ControlAnswer, ID: o.ID, Index: r.Index, Term: uint64(r.Leader), Data: r.Result.Data}
+	n.serveRequest(from, g, kind, o.Data, o.Timeout, func(r ProposeResponse) {
+		answer := &wire.Answer{ID: o.ID, Index: r.Index, Leader: r.Leader, Data: r.Result.Data}
 		switch {
 		case r.Err != None:
-			answer.Code, answer.Count, answer.Data = wire.Failed, uint32(int32(r.Err)), nil
-			if r.Unknown {
-				answer.Bytes = 1
-			}
+			answer.Code = wire.Failed
+			answer.ErrorCode = int32(r.Err)
+			answer.Unknown = r.Unknown
+			answer.Data = nil
 		case r.Result.Err != nil:
-			// Count is 0. The result may have data, too: Offset is its length, and the error follows it.
-			answer.Code, answer.Offset = wire.Failed, int64(len(answer.Data))
+			answer.Code = wire.Failed
+			answer.ResultBytes = int64(len(answer.Data))
 			answer.Data = append(slices.Clip(answer.Data), r.Result.Err.Error()...)
 		}
 		if len(answer.Data) > n.answerPiece() {
@@ -237,12 +237,12 @@ func (n *Node) receiveRequest(from env.NodeID, g env.GroupID, o *wire.Control) {
 			n.sendPiece(from, g, o.ID, 0)
 			return
 		}
-		n.Send(from, wire.Message{Group: g, Own: answer})
+		n.Send(from, wire.Message{Group: g, Control: answer})
 	})
 }
 
 // receiveAnswer handles the answer to a request that this node has passed on.
-func (n *Node) receiveAnswer(from env.NodeID, g env.GroupID, o *wire.Control) {
+func (n *Node) receiveAnswer(from env.NodeID, g env.GroupID, o *wire.Answer) {
 	q := &n.passedOn
 	i, found := slices.BinarySearchFunc(q.waiting, o.ID, func(p passed, id uint64) int { return cmp.Compare(p.id, id) })
 	if !found {
@@ -258,16 +258,17 @@ func (n *Node) receiveAnswer(from env.NodeID, g env.GroupID, o *wire.Control) {
 	}
 	one := q.waiting[i]
 	q.waiting = slices.Delete(q.waiting, i, i+1)
-	r := ProposeResponse{Index: o.Index, Leader: env.NodeID(o.Term)}
+	r := ProposeResponse{Index: o.Index, Leader: o.Leader}
 	q.learnLeader(one.group, r.Leader)
 	switch {
 	case o.Code == wire.OK:
 		r.Result.Data = data
-	case o.Count == 0:
-		result := data[:min(o.Offset, int64(len(data)))]
+	case o.ErrorCode == 0:
+		result := data[:min(o.ResultBytes, int64(len(data)))]
 		r.Result.Data, r.Result.Err = slices.Clip(result), errors.New(string(data[len(result):]))
 	default:
-		r.Err, r.Unknown = Code(int32(o.Count)), o.Bytes != 0
+		r.Err = Code(o.ErrorCode)
+		r.Unknown = o.Unknown
 	}
 	r.Result.Offset = -1
 	one.done(r)

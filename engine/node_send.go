@@ -57,7 +57,7 @@ func (o *outbox) peer(node env.NodeID) *peerOutbox {
 func (n *Node) Send(to env.NodeID, m wire.Message) {
 	p, lane := n.outbox.peer(to), wire.LaneOf(m)
 	// A probe that a small outbox dropped would make a good link look slow. Few are sent, so they need no limit.
-	probe := m.Own != nil && m.Own.Kind == wire.ControlProbe
+	_, probe := m.Control.(*wire.Probe)
 	if !probe && !p.makeRoom(lane, wire.SizeHint(m), n.cfg.OutboxBytes, &n.dropped) {
 		n.drop(drops.MessageQueueFull, to)
 		return

@@ -38,7 +38,7 @@ func (w *world) traffic() (heartbeats, lists int) {
 			case to != 3:
 			case m.Raft.GetType() == raftpb.MsgHeartbeat:
 				heartbeats++
-			case m.Own != nil && m.Own.Kind == wire.ControlHeartbeats:
+			case carries[*wire.Heartbeats](m):
 				lists++
 			}
 		}
@@ -103,7 +103,7 @@ func TestANodeThatAnnouncesNothingGetsRaftsHeartbeats(t *testing.T) {
 	w := awake(t, 1)
 	w.startWithOneLeader()
 	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {
-		return from == 3 && m.Own != nil && m.Own.Kind == wire.ControlNodeStatus
+		return from == 3 && carries[*wire.NodeStatus](m)
 	})
 	w.nodes[2].crash()
 	w.produce("t", 0, "x")

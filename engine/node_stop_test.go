@@ -402,7 +402,7 @@ func TestStopInsideTheLastAnswerOfADeposedLeader(t *testing.T) {
 	commit := probe.Messages[0].Raft.Entries[0].GetIndex()
 	probe.Messages[0].Raft.Commit = &commit
 	// The new leader seems to run the first release, so the node ends at once instead of leaving the in-sync set.
-	probe.Messages = slices.Insert(probe.Messages, 0, wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus}})
+	probe.Messages = slices.Insert(probe.Messages, 0, wire.Message{Control: &wire.NodeStatus{}})
 	applied := l.traced(env.EventApply)
 	l.do(func() { l.node.Receive(probe.From, env.Append, wire.AppendFrame(nil, &probe)) })
 	w.net.HealAll()

@@ -170,8 +170,8 @@ func withoutComparisons(t *testing.T) func(env.NodeID, []byte) []byte {
 			t.Fatal(err)
 		}
 		for i, m := range frame.Messages {
-			if m.Own != nil && m.Own.Kind == wire.ControlCompare {
-				frame.Messages[i].Own = &wire.Control{Kind: wire.ControlCompare} // means nothing
+			if isComparison(m) {
+				frame.Messages[i].Control = &wire.UnknownComparison{}
 			}
 		}
 		return wire.AppendFrame(nil, &frame)
@@ -191,10 +191,10 @@ func unrecognized(snapshot, witness env.NodeID) func(env.NodeID, []byte) []byte 
 			return b
 		}
 		for _, m := range frame.Messages {
-			if m.Own != nil && m.Own.Kind == wire.ControlNodeStatus {
-				note, _ := announce.Decode(m.Own.Data)
+			if o, ok := m.Control.(*wire.NodeStatus); ok {
+				note, _ := announce.Decode(o.Note)
 				note.Progress = nil
-				m.Own.Data = note.Append(nil)
+				o.Note = note.Append(nil)
 			}
 		}
 		return wire.AppendFrame(nil, &frame)
@@ -335,7 +335,7 @@ func TestReplicasAreComparedOnceAllTheirNodesKnowIt(t *testing.T) {
 	w.withoutFeature(3, announce.Comparison)
 	w.watch = func(from, to env.NodeID, _ env.Lane, b []byte) {
 		frame, _ := wire.Decode(b)
-		if to == 3 && slices.ContainsFunc(frame.Messages, func(m wire.Message) bool { return m.Own != nil && m.Own.Kind == wire.ControlCompare }) {
+		if to == 3 && slices.ContainsFunc(frame.Messages, isComparison) {
 			t.Errorf("node %d sends a comparison to the old node", from)
 		}
 	}
@@ -431,4 +431,8 @@ func TestAStoppedLogHindersNoOther(t *testing.T) {
 			t.Errorf("node %d has %d journal files, and the records %q", h.id, files, h.stoppedRecords(g))
 		}
 	}
+}
+
+func isComparison(m wire.Message) bool {
+	return carries[*wire.DigestRequest](m) || carries[*wire.DigestAnswer](m) || carries[*wire.Diverged](m)
 }

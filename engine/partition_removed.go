@@ -44,8 +44,8 @@ func (p *partition) askWhetherRemoved(now time.Duration) {
 	}
 	p.contact.askedAt = now
 	for _, node := range p.others() {
-		n.Send(node, wire.Message{Group: p.spec.Group, Own: &wire.Control{
-			Kind: wire.ControlLeaving, From: p.replica.Self(), Index: p.replica.Membership().Index,
+		n.Send(node, wire.Message{Group: p.spec.Group, Control: &wire.Leaving{
+			From: p.replica.Self(), Index: p.replica.Membership().Index,
 		}})
 	}
 }
@@ -65,8 +65,8 @@ func (m *managed) reportAbsent(groups []env.GroupID) {
 	for _, g := range groups {
 		for _, node := range m.state.Partition(g).Holders() {
 			if node != n.cfg.Node {
-				n.Send(node, wire.Message{Group: g, Own: &wire.Control{
-					Kind: wire.ControlLost, ID: 1, Disk: n.journal.Disk(), Incarnation: n.journal.Incarnation(),
+				n.Send(node, wire.Message{Group: g, Control: &wire.Lost{
+					Nonce: 1, Disk: n.journal.Disk(), Incarnation: n.journal.Incarnation(),
 				}})
 			}
 		}

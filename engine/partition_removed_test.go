@@ -20,7 +20,7 @@ func TestALearnerOfTheMetadataAsksOftenWhetherItWasRemovedOnlyIfItsLeaderIsSilen
 		const learner, metadataGroup = 2, 1
 		questions := 0
 		w.loseIf(func(from, to env.NodeID, m wire.Message) bool {
-			if from == learner && m.Group == metadataGroup && m.Own != nil && m.Own.Kind == wire.ControlLeaving {
+			if from == learner && m.Group == metadataGroup && carries[*wire.Leaving](m) {
 				questions++
 			}
 			return silent && to == learner && m.Group == metadataGroup
@@ -41,7 +41,7 @@ func TestALearnerOfAStaticClusterAsksWhetherItWasRemoved(t *testing.T) {
 	w.until(func() bool { return h.traced(env.EventReplica) > 0 }, "new replica")
 	questions := 0
 	w.loseIf(func(from, to env.NodeID, m wire.Message) bool {
-		if from == h.id && m.Own != nil && m.Own.Kind == wire.ControlLeaving {
+		if from == h.id && carries[*wire.Leaving](m) {
 			questions++
 		}
 		return to == h.id && m.Raft != nil

@@ -294,8 +294,8 @@ func (p *partition) reportLost(a *idRequest) {
 		reported := env.Event{Kind: env.EventLostReported, Group: p.spec.Group, Replica: n.journal.Group(p.spec.Group).Replica}
 		reported.SetAskedNode(node)
 		n.env.Tracer.Trace(reported)
-		n.Send(node, wire.Message{Group: p.spec.Group, Own: &wire.Control{
-			Kind: wire.ControlLost, From: a.old, ID: a.nonce, Disk: n.journal.Disk(), Incarnation: n.journal.Incarnation(),
+		n.Send(node, wire.Message{Group: p.spec.Group, Control: &wire.Lost{
+			Replica: a.old, Nonce: a.nonce, Disk: n.journal.Disk(), Incarnation: n.journal.Incarnation(),
 		}})
 	}
 }
@@ -303,22 +303,22 @@ func (p *partition) reportLost(a *idRequest) {
 // granted handles a leader's answer to the request for a fresh id. It ignores the answer unless
 // three conditions hold: the answer has the nonce of the pending request, it is meant for the
 // present process of this node, and the fresh id is higher than the old one.
-func (p *partition) granted(o *wire.Control) {
+func (p *partition) granted(o *wire.Grant) {
 	a, n := p.replacement.request, p.node
-	if a == nil || a.grant != 0 || o.ID != a.nonce || o.Disk != n.journal.Disk() ||
-		o.Incarnation != n.journal.Incarnation() || o.To <= a.old {
+	if a == nil || a.grant != 0 || o.Nonce != a.nonce || o.Disk != n.journal.Disk() ||
+		o.Incarnation != n.journal.Incarnation() || o.New <= a.old {
 		return
 	}
-	a.grant = o.To
+	a.grant = o.New
 	a.wake()
 }
 
 // lost handles another node's report that it has lost its replica. The leader adds a fresh id for
 // that node to the group. The node repeats its report until it has got the fresh id.
-func (p *partition) lost(from env.NodeID, o *wire.Control) {
+func (p *partition) lost(from env.NodeID, o *wire.Lost) {
 	report := replica.Lost{
-		Group: p.spec.Group, Node: from, Replica: o.From,
-		Disk: o.Disk, Incarnation: o.Incarnation, Nonce: o.ID,
+		Group: p.spec.Group, Node: from, Replica: o.Replica,
+		Disk: o.Disk, Incarnation: o.Incarnation, Nonce: o.Nonce,
 	}
 	grant, ok := p.replica.Lost(report)
 	p.outliveReported(report)

@@ -25,8 +25,8 @@ func TestAReturningReplicaNamesItsLastID(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, m := range frame.Messages {
-			if from == 3 && m.Group == group && m.Own != nil && m.Own.Kind == wire.ControlLost {
-				asked = append(asked, m.Own.From)
+			if o, ok := m.Control.(*wire.Lost); ok && from == 3 && m.Group == group {
+				asked = append(asked, o.Replica)
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func TestAReturningReplicaNamesItsLastID(t *testing.T) {
 	}
 	leaves()
 	// The partition returns, but leaves again before the node has got a new id.
-	w.lose(3, wire.ControlLost)
+	lose[*wire.Lost](w, 3)
 	move(1, 2, 3)
 	w.until(func() bool { return three.hasDirectory(group) }, "files of the partition on node 3")
 	leaves()

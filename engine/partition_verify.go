@@ -19,7 +19,7 @@ import (
 // goes on, and always gets the present state of the copy.
 type verification struct {
 	leader   env.NodeID
-	question wire.Control
+	question wire.Verify
 	opens    uint64 // partition.opens of the replica whose copy is read
 	askedAt  time.Duration
 	read     bool // all files were read
@@ -38,8 +38,8 @@ type verifying struct {
 // verifyRate is how many bytes a verification reads each second, unless the node may also receive files faster.
 const verifyRate = 64 << 20
 
-// askedToVerify handles a leader's question (wire.ControlVerify).
-func (p *partition) askedToVerify(from env.NodeID, o *wire.Control) {
+// askedToVerify handles a leader's question.
+func (p *partition) askedToVerify(from env.NodeID, o *wire.Verify) {
 	n := p.node
 	if !p.serves() || o.To != p.replica.Self() || o.Term < p.replica.Term() {
 		return
@@ -69,8 +69,8 @@ func (p *partition) askedToVerify(from env.NodeID, o *wire.Control) {
 
 // answers reports whether v serves for a question. A new one joins a pass that is under way. Otherwise a move would
 // never end if its leader changed more often than a pass takes.
-func (v *verification) answers(o *wire.Control) bool {
-	return v.question.ID == o.ID || (!v.read && v.question.VerifiesJournal() == o.VerifiesJournal())
+func (v *verification) answers(o *wire.Verify) bool {
+	return v.question.ID == o.ID || (!v.read && v.question.Journal == o.Journal)
 }
 
 // interruptsVerification reports whether an error only means that the files must be read again.
@@ -98,7 +98,7 @@ func (p *partition) verify(t *env.Task, v *verification) error {
 	// The checkpoint puts the newest entries into the files that are read next. A move must also work on a full disk,
 	// so it goes on without one. Any other failure ends the replica or the node.
 	_ = t.AwaitError(p.replica.Checkpoint)
-	if v.question.VerifiesJournal() {
+	if v.question.Journal {
 		if err := n.verifyJournal(t); err != nil {
 			return err
 		}
@@ -153,25 +153,25 @@ func (n *Node) paceVerification(t *env.Task, bytes int64) {
 // tellVerified answers the leader with the present state of the copy.
 func (p *partition) tellVerified(v *verification) {
 	q := &v.question
-	o := &wire.Control{Kind: wire.ControlVerified, From: q.To, To: q.From, ID: q.ID}
+	o := &wire.Verified{From: q.To, To: q.From, ID: q.ID}
 	log, _ := p.machine.(*wal.Log)
 	damaged := p.damagedRanges()
 	switch {
 	case !v.read:
 		o.Code = wire.Busy
 	case slices.ContainsFunc(damaged, func(r DamagedRange) bool { return !r.Everywhere }),
-		q.VerifiesJournal() && p.node.journal.HasDamage():
+		q.Journal && p.node.journal.HasDamage():
 		o.Code = wire.Damaged
 	case len(damaged) > 0:
 		o.Code = wire.Gone
-		o.Offset = damaged[0].Base
-		o.Bytes = damaged[len(damaged)-1].End
+		o.LostBase = damaged[0].Base
+		o.LostEnd = damaged[len(damaged)-1].End
 	case log != nil && log.Compacting(): // the old segments were not read, and the new ones do not exist yet
 		o.Code = wire.Busy
 	}
 	if v.leader == p.node.cfg.Node {
 		p.heardVerified(o)
 	} else {
-		p.node.Send(v.leader, wire.Message{Group: p.spec.Group, Own: o})
+		p.node.Send(v.leader, wire.Message{Group: p.spec.Group, Control: o})
 	}
 }

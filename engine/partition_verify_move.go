@@ -30,7 +30,7 @@ type moveCheck struct {
 	waits    string // why that was not allowed; empty if it was
 }
 
-// copyState is the newest answer of a replica (wire.ControlVerified).
+// copyState is the newest answer of a replica (wire.Verified).
 type copyState struct {
 	replica   env.ReplicaID
 	code      wire.Code
@@ -89,10 +89,11 @@ func (p *partition) Verified(r replica.Removal) bool {
 }
 
 // Receive implements replica.Verifier.
-func (p *partition) Receive(from env.NodeID, o *wire.Control) {
-	if o.Kind == wire.ControlVerify {
+func (p *partition) Receive(from env.NodeID, c wire.Control) {
+	switch o := c.(type) {
+	case *wire.Verify:
 		p.askedToVerify(from, o)
-	} else {
+	case *wire.Verified:
 		p.heardVerified(o)
 	}
 }
@@ -106,28 +107,25 @@ func (p *partition) checks(now time.Duration) bool {
 func (p *partition) askToVerify(m membership.Member, r *replica.Removal) {
 	n := p.node
 	c := p.moveCheck
-	o := wire.VerifyQuestion(len(r.Voters) <= fewVoters)
-	o.From = p.replica.Self()
-	o.To = m.ID
-	o.ID = c.id
-	o.Term = c.term
-	o.Index = r.Commit
+	o := &wire.Verify{
+		From: p.replica.Self(), To: m.ID, Term: c.term, ID: c.id, Index: r.Commit, Journal: len(r.Voters) <= fewVoters,
+	}
 	if m.Node == n.cfg.Node {
 		n.env.Clock.Post(func() { p.askedToVerify(m.Node, o) }) // the replica is in the middle of a step
 	} else {
-		n.Send(m.Node, wire.Message{Group: p.spec.Group, Own: o})
+		n.Send(m.Node, wire.Message{Group: p.spec.Group, Control: o})
 	}
 }
 
 // heardVerified handles the answer of a replica that stays.
-func (p *partition) heardVerified(o *wire.Control) {
+func (p *partition) heardVerified(o *wire.Verified) {
 	c := p.moveCheck
 	if c == nil || c.id != o.ID {
 		return
 	}
 	c.answers = slices.DeleteFunc(c.answers, func(s copyState) bool { return s.replica == o.From })
 	c.answers = append(c.answers, copyState{
-		replica: o.From, code: o.Code, base: o.Offset, end: o.Bytes, at: p.node.env.Clock.Monotonic(),
+		replica: o.From, code: o.Code, base: o.LostBase, end: o.LostEnd, at: p.node.env.Clock.Monotonic(),
 	})
 }
 

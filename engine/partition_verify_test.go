@@ -134,7 +134,7 @@ func TestANewLeaderVerifiesAgain(t *testing.T) {
 	w.rewrite = func(_ env.NodeID, b []byte) []byte { // the first leader never gets the answer
 		frame, _ := wire.Decode(b)
 		for _, m := range frame.Messages {
-			if m.Own != nil && m.Own.Kind == wire.ControlVerified {
+			if carries[*wire.Verified](m) {
 				return nil
 			}
 		}
@@ -254,13 +254,13 @@ func TestANewQuestionJoinsAVerification(t *testing.T) {
 			return b
 		}
 		for _, m := range frame.Messages {
-			switch {
-			case m.Own != nil && m.Own.Kind == wire.ControlVerify:
-				asked = m.Own.ID
+			switch o := m.Control.(type) {
+			case *wire.Verify:
+				asked = o.ID
 				sent++
-				m.Own.ID = sent
-			case m.Own != nil && m.Own.Kind == wire.ControlVerified:
-				m.Own.ID = asked
+				o.ID = sent
+			case *wire.Verified:
+				o.ID = asked
 			}
 		}
 		return wire.AppendFrame(nil, &frame)

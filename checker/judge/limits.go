@@ -99,7 +99,7 @@ func (c *Limits) JudgeRefused(h *view.Host, frame []byte) {
 	}
 	c.found.Count(oracleSharedLink, 1)
 	c.probes.Reach(probes.FrameRefused)
-	if o := f.Messages[0].Own; o != nil && o.IsIncarnationReminder() {
+	if _, ok := f.Messages[0].Control.(*wire.IncarnationReminder); ok {
 		f.Messages = f.Messages[1:] // it only accompanies the others
 	}
 	if slices.ContainsFunc(f.Messages, isAppend) {

@@ -36,7 +36,8 @@ func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
 	frame := env.Join(pieces)
 	if lane == env.Urgent || lane == env.Append && len(frame) <= smallFrame {
 		for _, m := range w.judge.messagesOf(frame) {
-			w.judge.probes.ReachIf(m.Own != nil && m.Own.Kind == wire.ControlHeard, probes.HeartbeatsShared)
+			_, heard := m.Control.(*wire.Heard)
+			w.judge.probes.ReachIf(heard, probes.HeartbeatsShared)
 			if m.Group == 0 || int(m.Group) > len(w.process.Members) || w.process.Members[m.Group-1] == nil {
 				continue
 			}
@@ -44,7 +45,7 @@ func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
 				w.judge.sends(from, m.Raft)
 				w.judge.Promises.sends(from, m.Raft)
 			} else {
-				w.judge.Promises.sendsControl(from, m.Own)
+				w.judge.Promises.sendsControl(from, m.Control)
 			}
 		}
 	}

@@ -36,13 +36,19 @@ type promise struct {
 }
 
 // sendsControl is called for each message of a replica that is not raft's.
-func (c *Promises) sendsControl(from *view.Member, o *wire.Control) {
+func (c *Promises) sendsControl(from *view.Member, control wire.Control) {
 	p := c.groups.of(from.Group)
-	switch {
-	case o.Kind == wire.ControlRound && (o.Term != p.round.term || o.ID != p.round.id):
+	switch o := control.(type) {
+	case *wire.LeaseRound:
+		if o.Term == p.round.term && o.ID == p.round.id {
+			return
+		}
 		// A promise begins when this request arrives. Half of it is left out, because the voter's clock may be fast.
-		p.round = promise{term: o.Term, id: o.ID, untilNs: c.Now() + sim.Time(o.Promise()/2)}
-	case o.Kind == wire.ControlSupport && o.Term == p.round.term && o.ID == p.round.id:
+		p.round = promise{term: o.Term, id: o.ID, untilNs: c.Now() + sim.Time(o.Promise/2)}
+	case *wire.LeaseSupport:
+		if o.Term != p.round.term || o.ID != p.round.id {
+			return
+		}
 		given := p.round
 		given.replica = o.From
 		given.givenNs = c.Now()

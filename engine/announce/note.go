@@ -46,7 +46,7 @@ const (
 	// ProducerTime means that the program knows the command that gives a log the leader's time, by which its
 	// idempotent producers expire.
 	ProducerTime
-	// Comparison means that the program compares replicas (wire.ControlCompare), and stops a log whose
+	// Comparison means that the program compares replicas (wire.DigestRequest), and stops a log whose
 	// replicas differ.
 	Comparison
 	// Waits means that the program serves requests that wait for an index (wire.AwaitIndex).
@@ -57,13 +57,13 @@ const (
 	// Stamps means that the program knows commands of a user's state that say since when they are being
 	// repeated (package internal/replicated).
 	Stamps
-	// SharedHeartbeats means that the program answers lists of heartbeats (wire.ControlHeartbeats).
+	// SharedHeartbeats means that the program answers lists of heartbeats (wire.Heartbeats).
 	SharedHeartbeats
 	// WholeCompaction means that the program can compact the last segment of a log once that segment has ended,
 	// and knows batches from which compaction has removed all records.
 	WholeCompaction
 	// Links means that the program announces itself twice a second in every kind of cluster, and takes
-	// part in probes (wire.ControlProbe).
+	// part in probes (wire.Probe).
 	Links
 	// RevisedCommands means that the program knows the metadata commands, and the versions of them, that came
 	// after release 0.8.0.

@@ -230,8 +230,8 @@ func (n *node) reportLost(e env.Env) {
 	n.reportedAt = e.Clock.Monotonic() + 200*time.Millisecond
 	for _, other := range n.c.nodes {
 		if other != n {
-			n.Send(other.id, wire.Message{Group: clusterGroup, Own: &wire.Control{
-				Kind: wire.ControlLost, From: rec.Replica, ID: n.nonce, Disk: n.journal.Disk(), Incarnation: n.journal.Incarnation(),
+			n.Send(other.id, wire.Message{Group: clusterGroup, Control: &wire.Lost{
+				Replica: rec.Replica, Nonce: n.nonce, Disk: n.journal.Disk(), Incarnation: n.journal.Incarnation(),
 			}})
 		}
 	}
@@ -239,9 +239,9 @@ func (n *node) reportLost(e env.Env) {
 
 // handleGrant handles the leader's answer to reportLost: it starts a new replica with the id in the
 // answer. If the report came from an earlier process of this node, handleGrant ignores the answer.
-func (n *node) handleGrant(o *wire.Control) {
+func (n *node) handleGrant(o *wire.Grant) {
 	rec := n.journal.Group(clusterGroup)
-	if n.nonce == 0 || o.ID != n.nonce || rec.Fenced == nil || o.To <= rec.Replica || n.r.Busy() {
+	if n.nonce == 0 || o.Nonce != n.nonce || rec.Fenced == nil || o.New <= rec.Replica || n.r.Busy() {
 		return
 	}
 	n.nonce, n.adopting = 0, true
@@ -249,12 +249,12 @@ func (n *node) handleGrant(o *wire.Control) {
 	n.tasks.Go("adopt", func(t *env.Task) {
 		at := n.ledgers.checkpoint
 		t.Await(func(done func()) {
-			if err := n.journal.Adopt(clusterGroup, o.To, at.ID, at.Index, at.Term, done); err != nil {
+			if err := n.journal.Adopt(clusterGroup, o.New, at.ID, at.Index, at.Term, done); err != nil {
 				n.c.t.Error(err)
 			}
 		})
 		n.r.Kill()
-		n.Trace(env.Event{Kind: env.EventReplica, Replica: o.To, Peer: o.From, Index: at.Index})
+		n.Trace(env.Event{Kind: env.EventReplica, Replica: o.New, Peer: o.Old, Index: at.Index})
 		n.adopting = false
 		n.open(t, e, n.journal.Group(clusterGroup))
 	})
@@ -492,20 +492,21 @@ func (n *node) receive(b []byte) {
 		n.r.Step(f.From, f.Disk, m)
 		return
 	}
-	switch o := m.Own; o.Kind {
-	case wire.ControlBeat:
+	switch o := m.Control.(type) {
+	case *wire.Beat:
 		n.idle.Receive(f.From, f.Disk, f.Incarnation, o)
-	case wire.ControlGrant:
+	case *wire.Grant:
 		n.handleGrant(o)
-	case wire.ControlLost:
-		g, ok := n.r.Lost(Lost{Group: clusterGroup, Node: f.From, Replica: o.From, Disk: o.Disk, Incarnation: o.Incarnation, Nonce: o.ID})
+	case *wire.Lost:
+		g, ok := n.r.Lost(Lost{
+			Group: clusterGroup, Node: f.From, Replica: o.Replica,
+			Disk: o.Disk, Incarnation: o.Incarnation, Nonce: o.Nonce,
+		})
 		if ok {
-			n.Send(f.From, wire.Message{Group: clusterGroup, Own: &wire.Control{
-				Kind: wire.ControlGrant, From: g.Old, To: g.New, ID: g.Nonce, Disk: g.Disk, Incarnation: g.Incarnation, Index: g.Index,
-			}})
+			n.Send(f.From, g.Message())
 		}
 	default:
-		n.r.Own(f.From, o)
+		n.r.ReceiveControl(f.From, o)
 	}
 }
 

@@ -23,13 +23,6 @@ import (
 // Nothing is written to the log, so the comparison does not rely on what it checks. difference.go
 // says what follows from a difference.
 
-// The messages of the kind wire.ControlCompare have one of these values in their field Count.
-const (
-	compareQuestion = iota + 1
-	compareAnswer
-	compareStopped
-)
-
 const (
 	// digestRest is how many times as long as the digests took the leader waits before the next one.
 	digestRest = 100
@@ -167,19 +160,14 @@ func (r *Replica) askForDigests(now time.Duration) {
 			q.index, q.own, q.its, c.at = r.lastIndex, sample{}, sample{}, r.lastIndex
 		}
 		if q.index != 0 {
-			o := &wire.Control{Count: compareQuestion, To: m.ID, Index: q.index}
+			o := &wire.DigestRequest{From: r.cfg.Self, To: m.ID, Term: r.term, Index: q.index}
 			for _, node := range c.differing {
-				o.Data = binary.AppendUvarint(o.Data, uint64(node))
+				o.Differing = binary.AppendUvarint(o.Differing, uint64(node))
 			}
-			r.sendCompare(m.Node, o)
+			r.sendControl(m.Node, o)
 		}
 	}
 	r.digestIfDue()
-}
-
-func (r *Replica) sendCompare(to env.NodeID, o *wire.Control) {
-	o.Kind, o.From, o.Term = wire.ControlCompare, r.cfg.Self, r.term
-	r.cfg.Host.Send(to, wire.Message{Group: r.cfg.Group, Own: o})
 }
 
 // digestIfDue takes a digest if the applied index is the one that the leader has named.
@@ -239,34 +227,36 @@ func (r *Replica) digested() {
 func (r *Replica) answerDigest(s sample, code wire.Code) {
 	if node := r.nodeOf(r.leader); node != 0 && r.comparison.asker == r.leader {
 		data := binary.AppendUvarint(binary.AppendUvarint(nil, s.digest.Version), s.digest.Sum)
-		r.sendCompare(node, &wire.Control{Count: compareAnswer, To: r.leader, Index: s.index, Code: code, Data: data})
+		r.sendControl(node, &wire.DigestAnswer{
+			From: r.cfg.Self, To: r.leader, Term: r.term, Index: s.index, Code: code, Digest: data,
+		})
 	}
 }
 
-// Compare handles a message of the kind wire.ControlCompare. It does not wake a quiescent group.
-func (r *Replica) Compare(from env.NodeID, o *wire.Control) {
-	if o.Count == compareStopped {
+// Compare handles the messages with which replicas are compared. It does not wake a quiescent group.
+func (r *Replica) Compare(from env.NodeID, c wire.Control) {
+	current := func(sender, to env.ReplicaID, term, index uint64) bool {
+		return to == r.cfg.Self && term == r.term && index != 0 && r.nodeOf(sender) == from
+	}
+	switch o := c.(type) {
+	case *wire.Diverged:
 		r.heardOfStop(from, o)
-		return
-	}
-	if o.To != r.cfg.Self || o.Term != r.term || o.Index == 0 || r.nodeOf(o.From) != from {
-		return
-	}
-	r.guard(func() {
-		switch {
-		case o.Count == compareQuestion && o.From == r.leader:
-			r.asked(o)
-		case o.Count == compareAnswer && r.role == env.Leader:
-			r.answered(o)
+	case *wire.DigestRequest:
+		if current(o.From, o.To, o.Term, o.Index) && o.From == r.leader {
+			r.guard(func() { r.asked(o) })
 		}
-	})
+	case *wire.DigestAnswer:
+		if current(o.From, o.To, o.Term, o.Index) && r.role == env.Leader {
+			r.guard(func() { r.answered(o) })
+		}
+	}
 }
 
 // asked handles the leader's question for a digest.
-func (r *Replica) asked(o *wire.Control) {
+func (r *Replica) asked(o *wire.DigestRequest) {
 	c := r.comparing()
 	c.asker, c.differing = o.From, nil
-	for in := (varints.Reader{B: o.Data}); len(in.B) > 0 && !in.Bad; {
+	for in := (varints.Reader{B: o.Differing}); len(in.B) > 0 && !in.Bad; {
 		c.differing = append(c.differing, env.NodeID(in.Uvarint()))
 	}
 	switch {
@@ -284,8 +274,9 @@ func (r *Replica) asked(o *wire.Control) {
 }
 
 // answered handles a member's answer.
-func (r *Replica) answered(o *wire.Control) {
-	c, in := r.comparing(), varints.Reader{B: o.Data}
+func (r *Replica) answered(o *wire.DigestAnswer) {
+	c := r.comparing()
+	in := varints.Reader{B: o.Digest}
 	q, digest := c.questionTo(o.From), machine.Digest{Version: in.Uvarint(), Sum: in.Uvarint()}
 	switch {
 	case q == nil || q.index != o.Index || in.Bad:

@@ -167,7 +167,7 @@ type Config struct {
 	// example those of commands that did not reach raft. Recycle may be nil.
 	Recycle func(data []byte)
 	// Compares reports whether another node has announced its features, and whether it knows
-	// wire.ControlCompare. If Compares is nil, the replica is not compared.
+	// wire.DigestRequest. If Compares is nil, the replica is not compared.
 	Compares func(env.NodeID) (knows, announced bool)
 	// DigestTime returns the sum of Replica.DigestTime over the replicas of this node. It may be nil.
 	DigestTime func() time.Duration

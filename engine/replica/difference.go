@@ -177,7 +177,7 @@ func (r *Replica) TickStopped(others func() []env.NodeID) {
 	}
 	for _, node := range others() {
 		if knows, _ := r.cfg.Compares(node); knows {
-			r.sendCompare(node, &wire.Control{Count: compareStopped, Data: []byte(r.stop.why)})
+			r.sendControl(node, &wire.Diverged{From: r.cfg.Self, Term: r.term, Reason: []byte(r.stop.why)})
 		}
 	}
 }
@@ -185,7 +185,7 @@ func (r *Replica) TickStopped(others func() []env.NodeID) {
 // heardOfStop handles the message of a stopped replica. A takeover raises the ids by about takeOverIDs,
 // so they show whether the sender has stopped before or after the takeovers that this replica is from.
 // The applied index would not: a new learner begins with its old checkpoint.
-func (r *Replica) heardOfStop(from env.NodeID, o *wire.Control) {
+func (r *Replica) heardOfStop(from env.NodeID, o *wire.Diverged) {
 	const apart = takeOverIDs / 2
 	c := r.comparison.machine
 	switch {
@@ -193,16 +193,16 @@ func (r *Replica) heardOfStop(from env.NodeID, o *wire.Control) {
 		if r.rn != nil || r.Stopped() {
 			r.tellRemoved(from, o.From)
 		}
-	case r.cfg.Self+apart < o.From, r.rn == nil, c == nil, len(o.Data) == 0:
+	case r.cfg.Self+apart < o.From, r.rn == nil, c == nil, len(o.Reason) == 0:
 	case r.install.phase == installing: // the sender repeats its message
 	case c.StopsOnDifference():
-		r.stopForDifference(string(o.Data))
+		r.stopForDifference(string(o.Reason))
 	}
 }
 
-// notChosen reports whether a message of the kind wire.ControlRemoved tells a stopped replica that an
+// notChosen reports whether the notice of a removal tells a stopped replica that an
 // operator has chosen another one.
-func (r *Replica) notChosen(o *wire.Control) bool {
+func (r *Replica) notChosen(o *wire.Removed) bool {
 	return r.Stopped() && Takeovers(o.Index) > Takeovers(r.applied)
 }
 

@@ -164,15 +164,15 @@ func (r *Replica) sendRound(now time.Duration) {
 
 func (r *Replica) askSupport(of env.ReplicaID, node env.NodeID, round lease.Round) {
 	if of != r.cfg.Self {
-		o := &wire.Control{Kind: wire.ControlRound, From: r.cfg.Self, To: of, Term: round.Term, ID: round.ID}
-		o.SetPromise(round.Promise)
-		r.sendControl(node, o)
+		r.sendControl(node, &wire.LeaseRound{
+			From: r.cfg.Self, To: of, Term: round.Term, ID: round.ID, Promise: round.Promise,
+		})
 	}
 }
 
 // supported is called when a voter has promised to support this leader for a while (see sendRound).
 // The leader then tries again to answer the reads that wait for a lease.
-func (r *Replica) supported(from env.NodeID, o *wire.Control) {
+func (r *Replica) supported(from env.NodeID, o *wire.LeaseSupport) {
 	if r.leases.leader == nil || r.rn == nil || o.To != r.cfg.Self || r.nodeOf(o.From) != from {
 		return
 	}
@@ -187,7 +187,7 @@ func (r *Replica) supported(from env.NodeID, o *wire.Control) {
 
 // support handles a leader's request for a promise. The replica gives the promise if raft follows
 // that leader at this moment (A6 in package lease).
-func (r *Replica) support(from env.NodeID, o *wire.Control) {
+func (r *Replica) support(from env.NodeID, o *wire.LeaseRound) {
 	if r.rn == nil || o.To != r.cfg.Self || r.nodeOf(o.From) != from {
 		return
 	}
@@ -196,8 +196,8 @@ func (r *Replica) support(from env.NodeID, o *wire.Control) {
 	if st.RaftState == raft.StateFollower {
 		following.Leader = env.ReplicaID(st.Lead)
 	}
-	if r.leases.supporter.Support(now, o.From, lease.Round{Term: o.Term, ID: o.ID, Promise: o.Promise()}, following) {
-		r.sendControl(from, &wire.Control{Kind: wire.ControlSupport, From: r.cfg.Self, To: o.From, Term: o.Term, ID: o.ID})
+	if r.leases.supporter.Support(now, o.From, lease.Round{Term: o.Term, ID: o.ID, Promise: o.Promise}, following) {
+		r.sendControl(from, &wire.LeaseSupport{From: r.cfg.Self, To: o.From, Term: o.Term, ID: o.ID})
 	}
 }
 
@@ -265,6 +265,6 @@ func (r *Replica) mayReachRaft(from env.NodeID, disk uint64, w wire.Message) boo
 	return true
 }
 
-func (r *Replica) sendControl(to env.NodeID, o *wire.Control) {
-	r.cfg.Host.Send(to, wire.Message{Group: r.cfg.Group, Own: o})
+func (r *Replica) sendControl(to env.NodeID, o wire.Control) {
+	r.cfg.Host.Send(to, wire.Message{Group: r.cfg.Group, Control: o})
 }

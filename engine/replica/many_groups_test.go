@@ -135,9 +135,9 @@ func (n *crowdNode) receive(b []byte) {
 		for _, m := range f.Messages {
 			switch {
 			case m.Group == 0:
-				n.idle.Receive(f.From, f.Disk, f.Incarnation, m.Own)
-			case m.Own != nil:
-				n.replicas[m.Group-1].Own(f.From, m.Own)
+				n.idle.Receive(f.From, f.Disk, f.Incarnation, m.Control.(*wire.Beat))
+			case m.Control != nil:
+				n.replicas[m.Group-1].ReceiveControl(f.From, m.Control)
 			default:
 				if m.Raft.GetType() == raftpb.MsgHeartbeat {
 					n.c.heartbeats++

@@ -17,8 +17,8 @@ type Verifier interface {
 	// Verified is called at each tick at which only its answer delays a removal. It reports whether the removal may
 	// be proposed.
 	Verified(Removal) bool
-	// Receive handles a message from the Verifier of another member.
-	Receive(from env.NodeID, o *wire.Control)
+	// Receive handles a wire.Verify or a wire.Verified from the Verifier of another member.
+	Receive(from env.NodeID, c wire.Control)
 }
 
 // Removal describes a change that takes members out of a group.

@@ -120,9 +120,9 @@ func (i *Idle) wakeBeforeLag(node env.NodeID, silent time.Duration) {
 	}
 }
 
-// Receive handles a heartbeat of another node (ControlBeat). The process that sent the beat is
+// Receive handles a heartbeat of another node. The process that sent the beat is
 // identified by the parameters `disk` and `incarnation`.
-func (i *Idle) Receive(from env.NodeID, disk, incarnation uint64, o *wire.Control) {
+func (i *Idle) Receive(from env.NodeID, disk, incarnation uint64, o *wire.Beat) {
 	b, err := quiet.Decode(o.Data)
 	if err != nil {
 		i.Dropped.Add(drops.MessageMalformed, uint64(from))
@@ -178,7 +178,7 @@ func (i *Idle) addNode(node env.NodeID) {
 
 func (i *Idle) beat(now time.Duration, to env.NodeID) {
 	b := i.groups.Beat(now, to)
-	i.send(to, wire.Message{Own: &wire.Control{Kind: wire.ControlBeat, Data: b.Append(make([]byte, 0, 64))}})
+	i.send(to, wire.Message{Control: &wire.Beat{Data: b.Append(make([]byte, 0, 64))}})
 }
 
 // visitEvery is the number of ticks in which each quiescent replica is checked once. The check is a

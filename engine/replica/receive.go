@@ -249,22 +249,23 @@ func (r *Replica) holdsRecords(e *raftpb.Entry) bool {
 	return r.cfg.Fills != nil && e.GetType() == raftpb.EntryNormal && len(data) > 0 && data[0] == commandMachine && r.cfg.Fills(data[1:])
 }
 
-// Own handles a message that belongs to the engine, not to raft. The parameter `from` is the node
-// that sent it.
-func (r *Replica) Own(from env.NodeID, o *wire.Control) {
+// ReceiveControl handles a control message from another node.
+func (r *Replica) ReceiveControl(from env.NodeID, c wire.Control) {
 	r.noteActivity()
-	switch o.Kind {
-	case wire.ControlSnapStatus:
+	switch o := c.(type) {
+	case *wire.Unthrottle:
+		r.hurry(o)
+	case *wire.SnapshotStatus:
 		r.SnapStatus(from, o)
-	case wire.ControlLeaving:
+	case *wire.Leaving:
 		r.Leaving(from, o)
-	case wire.ControlRemoved:
+	case *wire.Removed:
 		r.Removed(o)
-	case wire.ControlRound:
+	case *wire.LeaseRound:
 		r.support(from, o)
-	case wire.ControlSupport:
+	case *wire.LeaseSupport:
 		r.supported(from, o)
-	case wire.ControlVerify, wire.ControlVerified:
+	case *wire.Verify, *wire.Verified:
 		if v := r.target().Verifier; v != nil {
 			v.Receive(from, o)
 		}

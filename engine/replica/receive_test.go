@@ -39,7 +39,10 @@ func TestStepDropsForeignMessages(t *testing.T) {
 		w.Do(func() {
 			w.r.Step(c.node, 0, wire.Message{Group: 1, RetainFrom: 5, Raft: message(c.kind, c.from, c.to, 9)})
 		})
-		w.sent = slices.DeleteFunc(w.sent, func(m wire.Message) bool { return m.Own != nil && m.Own.To == c.from })
+		w.sent = slices.DeleteFunc(w.sent, func(m wire.Message) bool {
+			o, ok := m.Control.(*wire.Removed)
+			return ok && o.To == c.from
+		})
 		if w.r.Term() != 0 || len(w.sent) != 0 || w.fenced != nil || w.r.role != env.Follower {
 			t.Errorf("%s: term %d, role %v, %d messages sent, fenced %v", name, w.r.Term(), w.r.role, len(w.sent), w.fenced)
 		}

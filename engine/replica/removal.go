@@ -73,16 +73,14 @@ func (r *Replica) askToLeave(now time.Duration) {
 	slices.Sort(nodes)
 	for _, node := range slices.Compact(nodes) {
 		if node != r.members.Node(r.cfg.Self) {
-			r.cfg.Host.Send(node, wire.Message{Group: r.cfg.Group, Own: &wire.Control{
-				Kind: wire.ControlLeaving, From: r.cfg.Self, Index: r.members.Index,
-			}})
+			r.sendControl(node, &wire.Leaving{From: r.cfg.Self, Index: r.members.Index})
 		}
 	}
 }
 
 // Leaving answers a removed replica that asks whether it may stop. A replica with the id of another
 // node's member counts as removed. It has got that id from a restored node, which the group has given up.
-func (r *Replica) Leaving(from env.NodeID, o *wire.Control) {
+func (r *Replica) Leaving(from env.NodeID, o *wire.Leaving) {
 	m, member := r.members.Member(o.From)
 	if r.rn == nil || (member && m.Node == from) || o.From == 0 || o.From >= r.members.Next {
 		return
@@ -108,9 +106,7 @@ func (r *Replica) releaseIfUnneeded(node env.NodeID, id env.ReplicaID) {
 }
 
 func (r *Replica) tellRemoved(node env.NodeID, id env.ReplicaID) {
-	r.cfg.Host.Send(node, wire.Message{Group: r.cfg.Group, Own: &wire.Control{
-		Kind: wire.ControlRemoved, From: r.cfg.Self, To: id, Index: r.members.Index,
-	}})
+	r.sendControl(node, &wire.Removed{From: r.cfg.Self, To: id, Index: r.members.Index})
 }
 
 // removalIsKnown reports whether enough members know that a removal is committed, so that the
@@ -146,9 +142,9 @@ func (r *Replica) proposeMark() {
 	r.ready(rd)
 }
 
-// Removed handles the message ControlRemoved, which says that the group has removed this replica and
+// Removed handles the notice that the group has removed this replica and
 // that the replica may stop. Ids are never reused, so the replica is fenced for good.
-func (r *Replica) Removed(o *wire.Control) {
+func (r *Replica) Removed(o *wire.Removed) {
 	newer := o.Index > r.members.Index || r.life.stage == leaving && o.Index == r.members.Index
 	if r.rn == nil && !r.notChosen(o) || o.To != r.cfg.Self || !newer {
 		return

@@ -70,8 +70,8 @@ func (r *Replica) grantFor(l Lost) (Grant, bool) {
 
 // Message returns the grant as a message to the node that has asked for it.
 func (g Grant) Message() wire.Message {
-	return wire.Message{Group: g.Group, Own: &wire.Control{
-		Kind: wire.ControlGrant, From: g.Old, To: g.New, ID: g.Nonce, Disk: g.Disk, Incarnation: g.Incarnation, Index: g.Index,
+	return wire.Message{Group: g.Group, Control: &wire.Grant{
+		Old: g.Old, New: g.New, Nonce: g.Nonce, Disk: g.Disk, Incarnation: g.Incarnation, Index: g.Index,
 	}}
 }
 

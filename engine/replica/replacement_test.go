@@ -398,11 +398,11 @@ func TestMessagesOfMembersAreCheckedByNodeAndDisk(t *testing.T) {
 		t.Errorf("%d routes", len(r.routes))
 	}
 	r.changes.markDue = false
-	r.Leaving(f.id, &wire.Control{Kind: wire.ControlLeaving, From: f.r.Self()})
+	r.Leaving(f.id, &wire.Leaving{From: f.r.Self()})
 	if r.changes.markDue {
 		t.Error("a question of a present member requested a mark")
 	}
-	r.Removed(&wire.Control{Kind: wire.ControlRemoved, To: r.Self(), Index: r.members.Index})
+	r.Removed(&wire.Removed{To: r.Self(), Index: r.members.Index})
 	if r.Fenced() != nil {
 		t.Error("the replica was removed by a configuration that contains it")
 	}
@@ -493,7 +493,7 @@ func TestAReplicaWithTheIDOfAnotherNodeIsReplaced(t *testing.T) {
 	owner := others[1]
 	old := stray.r.Self()
 	releases := func(n *node) bool {
-		l.do(func() { l.r.Leaving(n.id, &wire.Control{Kind: wire.ControlLeaving, From: owner.r.Self()}) })
+		l.do(func() { l.r.Leaving(n.id, &wire.Leaving{From: owner.r.Self()}) })
 		c.run(time.Second)
 		return l.r.changes.mark.index != 0
 	}

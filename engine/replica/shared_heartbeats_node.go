@@ -26,7 +26,7 @@ type sharedPeer struct {
 }
 
 // ShareHeartbeats lets the leaders of this node share their heartbeats while many replicas are awake. The
-// function reports whether a node has announced its features, and whether it knows wire.ControlHeartbeats.
+// function reports whether a node has announced its features, and whether it knows wire.Heartbeats.
 func (i *Idle) ShareHeartbeats(electionTicks int, knows func(env.NodeID) (knows, announced bool)) {
 	i.shared.knows, i.shared.roundTicks = knows, min(max(electionTicks/3, 1), maxPace)
 }
@@ -64,31 +64,34 @@ func (i *Idle) sendShared(now time.Duration) {
 			continue
 		}
 		if knows {
-			i.send(p.node, wire.Message{Own: &wire.Control{Kind: wire.ControlHeartbeats, Data: p.heartbeats}})
+			i.send(p.node, wire.Message{Control: &wire.Heartbeats{List: p.heartbeats}})
 		}
 		p.heartbeats = make([]byte, 0, len(p.heartbeats))
 		p.catchUps.endRound()
 	}
 }
 
-// ReceiveHeartbeats handles a message of the kind wire.ControlHeartbeats or wire.ControlHeard. The function `find`
-// returns this node's replica of a group, or nil.
-func ReceiveHeartbeats(host Host, find func(env.GroupID) *Replica, f *wire.Frame, o *wire.Control, now time.Duration) {
-	if o.Kind == wire.ControlHeard {
-		for h := range wire.Heartbeats(o.Data) {
-			if r := find(h.Group); r != nil {
-				r.sharedAnswer(f.From, f.Disk, h, now)
-			}
+// ReceiveHeard hands the answers in a list to this node's leaders. find returns the replica of a group, or nil.
+func ReceiveHeard(find func(env.GroupID) *Replica, f *wire.Frame, o *wire.Heard, now time.Duration) {
+	for h := range o.List.All() {
+		if r := find(h.Group); r != nil {
+			r.sharedAnswer(f.From, f.Disk, h, now)
 		}
-		return
 	}
-	heard := make([]byte, 0, len(o.Data))
-	for h := range wire.Heartbeats(o.Data) {
+}
+
+// ReceiveHeartbeats hands the heartbeats in a list to this node's followers, and answers for them. find returns the
+// replica of a group, or nil.
+func ReceiveHeartbeats(
+	host Host, find func(env.GroupID) *Replica, f *wire.Frame, o *wire.Heartbeats, now time.Duration,
+) {
+	heard := make([]byte, 0, len(o.List))
+	for h := range o.List.All() {
 		if r := find(h.Group); r != nil && r.sharedHeartbeat(f.From, f.Disk, h, now) {
 			heard = h.Append(heard)
 		}
 	}
 	if len(heard) > 0 {
-		host.Send(f.From, wire.Message{Own: &wire.Control{Kind: wire.ControlHeard, Data: heard}})
+		host.Send(f.From, wire.Message{Control: &wire.Heard{List: heard}})
 	}
 }

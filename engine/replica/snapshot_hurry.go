@@ -47,17 +47,17 @@ func (r *Replica) commitsWaitFor(id env.ReplicaID) bool {
 func (r *Replica) tellHurry(one *sending) {
 	waits := r.commitsWaitFor(one.to)
 	if node := r.nodeOf(one.to); (waits || one.hurried) && node != 0 {
-		r.cfg.Host.Send(node, wire.Message{Group: r.cfg.Group, Own: wire.HurryNotice(r.cfg.Self, one.to, r.term, waits)})
+		r.sendControl(node, &wire.Unthrottle{From: r.cfg.Self, To: one.to, Term: r.term, Urgent: waits})
 	}
 	one.hurried = waits
 }
 
 // hurry handles a leader's notice. If the next one does not come, the notice expires.
-func (r *Replica) hurry(o *wire.Control) {
+func (r *Replica) hurry(o *wire.Unthrottle) {
 	if r.cfg.Hurry == nil || o.To != r.cfg.Self || o.Term < r.term {
 		return
 	}
-	if o.IsUrgent() {
+	if o.Urgent {
 		r.cfg.Hurry(2 * r.electionTimeout())
 	} else {
 		r.cfg.Hurry(0)

@@ -217,9 +217,9 @@ func (r *Replica) sendStatus(code wire.Code) {
 	if in.leader == 0 {
 		return
 	}
-	r.cfg.Host.Send(in.from, wire.Message{Group: r.cfg.Group, Own: &wire.Control{
-		Kind: wire.ControlSnapStatus, From: r.cfg.Self, To: in.leader, Term: r.term, Index: in.ref.Index, Code: code, Bytes: in.reportedBytes,
-	}})
+	r.sendControl(in.from, &wire.SnapshotStatus{
+		From: r.cfg.Self, To: in.leader, Term: r.term, Index: in.ref.Index, Code: code, StagedBytes: in.reportedBytes,
+	})
 }
 
 // installSnapshot installs the snapshot that raft has accepted. First the state machine replaces

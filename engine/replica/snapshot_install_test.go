@@ -309,7 +309,8 @@ func TestNewerSnapshotReplacesAnOlderOne(t *testing.T) {
 	if w.r.State() != Serving {
 		t.Error("the failure did not end the staging")
 	}
-	if last := w.sent[len(w.sent)-1].Own; last == nil || last.Kind != wire.ControlSnapStatus || last.Code != wire.Failed || last.Index != 45 {
+	last, ok := w.sent[len(w.sent)-1].Control.(*wire.SnapshotStatus)
+	if !ok || last.Code != wire.Failed || last.Index != 45 {
 		t.Errorf("the leader got %+v", last)
 	}
 }

@@ -201,11 +201,7 @@ func (r *Replica) SendsSnapshot() bool {
 
 // SnapStatus handles a member's report about its snapshot. After a report of progress, the member
 // gets more time. After a report of a failure, the leader gives up the snapshot.
-func (r *Replica) SnapStatus(from env.NodeID, o *wire.Control) {
-	if o.IsHurryNotice() {
-		r.hurry(o)
-		return
-	}
+func (r *Replica) SnapStatus(from env.NodeID, o *wire.SnapshotStatus) {
 	one := r.sendings.of(o.From)
 	if one == nil || o.To != r.cfg.Self || o.Index != one.ref.Index || r.nodeOf(o.From) != from {
 		return

@@ -226,12 +226,12 @@ func (d *download) send(p *piece) { d.sendTo(d.sources[d.current], p) }
 func (d *download) sendTo(node env.NodeID, p *piece) {
 	q := question{id: d.s.nextID(), at: d.s.now(), aside: node != d.sources[d.current]}
 	p.questions = append(p.questions, q)
-	o := &wire.Control{
-		Kind: wire.ControlFetch, ID: q.id, Index: d.ref.Index, Term: d.ref.Term,
-		File: d.file.Name, Bytes: d.file.Bytes, Sum: d.file.Sum, Offset: p.off, Count: uint32(p.count),
+	o := &wire.Fetch{
+		ID: q.id, Index: d.ref.Index, Term: d.ref.Term,
+		File: d.file.Name, FileBytes: d.file.Bytes, FileSum: d.file.Sum, Offset: p.off, Length: uint32(p.count),
+		Urgent: d.x.urgent(),
 	}
-	o.SetUrgent(d.x.urgent())
-	d.s.port.Send(node, wire.Message{Group: d.group, Own: o})
+	d.s.port.Send(node, wire.Message{Group: d.group, Control: o})
 }
 
 // timeout returns how long the download waits for an answer. If commits wait for a snapshot, and one source lacks the file, a
@@ -298,7 +298,7 @@ func (d *download) fail(last error) {
 
 // answer handles a chunk, which is the answer to a request for a piece. It returns false if the
 // chunk belongs to another download.
-func (d *download) answer(from env.NodeID, o *wire.Control) bool {
+func (d *download) answer(from env.NodeID, o *wire.Chunk) bool {
 	p, q := d.question(o.ID)
 	if p == nil {
 		return false
@@ -349,7 +349,7 @@ func (d *download) handleBusy(p *piece, from env.NodeID) {
 }
 
 // matches reports whether a chunk is the piece that was requested.
-func (*download) matches(p *piece, o *wire.Control) bool {
+func (*download) matches(p *piece, o *wire.Chunk) bool {
 	return o.Offset == p.off && len(o.Data) == p.count && o.Sum == chunkSum(o.File, o.Offset, o.Data)
 }
 
@@ -370,7 +370,7 @@ func (d *download) copies() []env.NodeID {
 	return d.holders
 }
 
-func (d *download) accept(p *piece, q question, from env.NodeID, o *wire.Control) {
+func (d *download) accept(p *piece, q question, from env.NodeID, o *wire.Chunk) {
 	d.holds(from)
 	took := d.s.now() - q.at
 	d.s.stats.ReceivedBytes += int64(p.count)
@@ -428,7 +428,8 @@ func (d *download) restart() error {
 	}
 	d.pieces, d.next = nil, 0
 	if bad := d.servedBy; !d.mixed && bad != 0 {
-		d.s.port.Send(bad, wire.Message{Group: d.group, Own: wire.DamageReport(d.file.Name, d.file.Bytes, d.file.Sum)})
+		report := &wire.DamageReport{File: d.file.Name, FileBytes: d.file.Bytes, FileSum: d.file.Sum}
+		d.s.port.Send(bad, wire.Message{Group: d.group, Control: report})
 		d.drop(bad, fmt.Errorf("node %d: its copy is %w", bad, ErrDamaged))
 	}
 	d.servedBy, d.mixed = 0, false

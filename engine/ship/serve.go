@@ -22,9 +22,9 @@ type server struct {
 }
 
 type request struct {
-	from    env.NodeID
-	group   env.GroupID
-	control wire.Control
+	from  env.NodeID
+	group env.GroupID
+	fetch wire.Fetch
 }
 
 // offer is a manifest that followers may fetch.
@@ -67,35 +67,35 @@ func (v *server) offer(ref Ref) *offer {
 	return &v.offers[i]
 }
 
-// handleFetch handles a fetch message of another node. The message requests a piece of a file, or
-// reports that this node's copy of a file is damaged. Invalid messages are ignored.
-func (v *server) handleFetch(from env.NodeID, g env.GroupID, o *wire.Control) {
-	if o.IsDamageReport() {
-		if validName(o.File) {
-			v.s.port.Suspect(g, o.File)
-		}
-		return
+// handleDamageReport handles another node's report that this node's copy of a file is damaged.
+func (v *server) handleDamageReport(g env.GroupID, o *wire.DamageReport) {
+	if validName(o.File) {
+		v.s.port.Suspect(g, o.File)
 	}
-	if o.Count == 0 || o.Count > MaxChunkBytes || o.Offset > o.Bytes-int64(o.Count) || o.File != "" && !validName(o.File) {
+}
+
+// handleFetch handles another node's request for a piece of a file. It ignores invalid requests.
+func (v *server) handleFetch(from env.NodeID, g env.GroupID, o *wire.Fetch) {
+	if o.Length == 0 || o.Length > MaxChunkBytes || o.Offset > o.FileBytes-int64(o.Length) ||
+		(o.File != "" && !validName(o.File)) {
 		return
 	}
 	var all, theirs int // an urgent request does not wait behind others, so it need not share their room
 	for i := range v.queue {
 		r := &v.queue[i]
-		if r.from == from && r.group == g && samePiece(&r.control, o) {
-			r.control.ID = o.ID // the sender has repeated the request, so the answer gets the newest id
-			r.control.SetUrgent(o.IsUrgent())
+		if r.from == from && r.group == g && samePiece(&r.fetch, o) {
+			r.fetch.ID = o.ID // the sender has repeated the request, so the answer gets the newest id
+			r.fetch.Urgent = o.Urgent
 			v.serveNext()
 			return
 		}
-		if r.control.IsUrgent() || !o.IsUrgent() {
+		if r.fetch.Urgent || !o.Urgent {
 			if all++; r.from == from {
 				theirs++
 			}
 		}
 	}
-	r := request{from: from, group: g, control: *o}
-	r.control.Data = nil // the data would keep the whole frame in memory
+	r := request{from: from, group: g, fetch: *o}
 	if all >= v.s.cfg.ServeQueue || theirs >= v.s.cfg.PeerQueue {
 		v.s.stats.Refused++
 		v.answer(r, wire.Busy, nil)
@@ -107,16 +107,16 @@ func (v *server) handleFetch(from env.NodeID, g env.GroupID, o *wire.Control) {
 
 // samePiece reports whether two requests are for the same bytes. It does not compare their ids,
 // which always differ.
-func samePiece(a, b *wire.Control) bool {
-	return a.Index == b.Index && a.Term == b.Term && a.File == b.File && a.Bytes == b.Bytes && a.Sum == b.Sum &&
-		a.Offset == b.Offset && a.Count == b.Count
+func samePiece(a, b *wire.Fetch) bool {
+	return a.Index == b.Index && a.Term == b.Term && a.File == b.File && a.FileBytes == b.FileBytes &&
+		a.FileSum == b.FileSum && a.Offset == b.Offset && a.Length == b.Length
 }
 
 // serveNext serves waiting requests until the limit of bytes per second or of concurrent reads is
 // reached. Urgent requests come first, and do not count for the bytes per second.
 func (v *server) serveNext() {
 	for len(v.queue) > 0 && v.reading < serveReads {
-		next := slices.IndexFunc(v.queue, func(r request) bool { return r.control.IsUrgent() })
+		next := slices.IndexFunc(v.queue, func(r request) bool { return r.fetch.Urgent })
 		if next < 0 {
 			now := v.s.now()
 			if v.send.free > now && v.timer == nil {
@@ -126,7 +126,7 @@ func (v *server) serveNext() {
 				return
 			}
 			next = 0
-			v.send.take(now, int(v.queue[0].control.Count))
+			v.send.take(now, int(v.queue[0].fetch.Length))
 		}
 		r := v.queue[next]
 		v.queue = slices.Delete(v.queue, next, next+1)
@@ -136,11 +136,11 @@ func (v *server) serveNext() {
 
 // serve reads one piece and sends it.
 func (v *server) serve(r request) {
-	o := &r.control
+	o := &r.fetch
 	if o.File == "" {
-		ref := Ref{Group: r.group, Index: o.Index, Term: o.Term, Bytes: o.Bytes, Sum: o.Sum}
+		ref := Ref{Group: r.group, Index: o.Index, Term: o.Term, Bytes: o.FileBytes, Sum: o.FileSum}
 		if m := v.offer(ref); m != nil {
-			v.answer(r, wire.OK, m.bytes[o.Offset:][:o.Count])
+			v.answer(r, wire.OK, m.bytes[o.Offset:][:o.Length])
 		} else {
 			v.answer(r, wire.Gone, nil)
 		}
@@ -152,7 +152,7 @@ func (v *server) serve(r request) {
 		return
 	}
 	v.reading++
-	local.ReadAt(o.File, o.Offset, int(o.Count), func(b []byte, err error) {
+	local.ReadAt(o.File, o.Offset, int(o.Length), func(b []byte, err error) {
 		v.reading--
 		if v.s.closed {
 			return
@@ -160,7 +160,7 @@ func (v *server) serve(r request) {
 		switch _, here := v.s.port.Local(r.group); {
 		case !here: // the replica has stopped serving during the read
 			v.answer(r, wire.NotHere, nil)
-		case errors.Is(err, env.ErrNotExist) || err == nil && len(b) != int(o.Count):
+		case errors.Is(err, env.ErrNotExist) || (err == nil && len(b) != int(o.Length)):
 			v.answer(r, wire.Gone, nil)
 		case err != nil:
 			v.answer(r, wire.Damaged, nil)
@@ -172,12 +172,12 @@ func (v *server) serve(r request) {
 }
 
 func (v *server) answer(r request, code wire.Code, b []byte) {
-	o := &wire.Control{Kind: wire.ControlChunk, ID: r.control.ID, Code: code, File: r.control.File, Offset: r.control.Offset}
+	o := &wire.Chunk{ID: r.fetch.ID, Code: code, File: r.fetch.File, Offset: r.fetch.Offset}
 	if code == wire.OK {
 		o.Data, o.Sum = b, chunkSum(o.File, o.Offset, b)
 		v.s.stats.SentBytes += int64(len(b))
 	}
-	v.s.port.Send(r.from, wire.Message{Group: r.group, Own: o})
+	v.s.port.Send(r.from, wire.Message{Group: r.group, Control: o})
 }
 
 // down is called when the connection to a node was lost. It drops the waiting requests of that

@@ -118,22 +118,23 @@ func (s *Ship) Stats() Stats {
 	return now
 }
 
-// Receive handles a request for a piece of a file (a fetch), or the answer to such a request (a
-// chunk). It ignores other messages.
+// Receive handles a request for a piece of a file (a fetch), the answer to such a request (a
+// chunk), or a report of damage. It ignores other messages.
 func (s *Ship) Receive(from env.NodeID, m wire.Message) {
-	if s.closed || m.Own == nil {
+	if s.closed {
 		return
 	}
-	switch m.Own.Kind {
-	case wire.ControlFetch:
-		s.server.handleFetch(from, m.Group, m.Own)
-	case wire.ControlChunk:
+	switch o := m.Control.(type) {
+	case *wire.DamageReport:
+		s.server.handleDamageReport(m.Group, o)
+	case *wire.Fetch:
+		s.server.handleFetch(from, m.Group, o)
+	case *wire.Chunk:
 		for _, d := range slices.Clone(s.downloads) {
-			if d.group == m.Group && d.answer(from, m.Own) {
+			if d.group == m.Group && d.answer(from, o) {
 				return
 			}
 		}
-	default:
 	}
 }
 

@@ -326,22 +326,21 @@ func TestServer(t *testing.T) {
 	w := newWorld(t, 36, 4, cfg)
 	w.replicate(randomFiles(36, 3000))
 	s := w.host(2).p
-	ask := func(from env.NodeID, o wire.Control) {
-		o.Kind = wire.ControlFetch
-		s.Do(func() { s.ship.Receive(from, wire.Message{Group: group, Own: &o}) })
+	ask := func(from env.NodeID, o wire.Fetch) {
+		s.Do(func() { s.ship.Receive(from, wire.Message{Group: group, Control: &o}) })
 	}
-	good := wire.Control{File: "0000.log", Bytes: 3000, Count: 1000}
-	for _, bad := range []wire.Control{
-		{File: "0000.log", Bytes: 3000},                             // no Count
-		{File: "0000.log", Bytes: 3000, Count: 3001},                // beyond the end
-		{File: "0000.log", Bytes: 3000, Offset: 3000, Count: 1},     // beyond the end
-		{File: "../journal", Bytes: 3000, Count: 1},                 // invalid name
-		{File: "0000.log", Bytes: 1 << 40, Count: 1<<32 - 1},        // too many bytes
-		{File: "../journal", Code: wire.Damaged},                    // damage report with an invalid name
-		{File: "", Bytes: 1 << 62, Offset: 1 << 62, Count: 1 << 10}, // far beyond the end
+	good := wire.Fetch{File: "0000.log", FileBytes: 3000, Length: 1000}
+	for _, bad := range []wire.Fetch{
+		{File: "0000.log", FileBytes: 3000},                              // no Length
+		{File: "0000.log", FileBytes: 3000, Length: 3001},                // beyond the end
+		{File: "0000.log", FileBytes: 3000, Offset: 3000, Length: 1},     // beyond the end
+		{File: "../journal", FileBytes: 3000, Length: 1},                 // invalid name
+		{File: "0000.log", FileBytes: 1 << 40, Length: 1<<32 - 1},        // too many bytes
+		{File: "", FileBytes: 1 << 62, Offset: 1 << 62, Length: 1 << 10}, // far beyond the end
 	} {
 		ask(1, bad)
 	}
+	s.Do(func() { s.ship.Receive(1, wire.Message{Group: group, Control: &wire.DamageReport{File: "../journal"}}) })
 	if got := s.ship.Stats(); w.host(2).reads != 0 || got.Refused != 0 || len(w.host(2).suspects) != 0 {
 		t.Fatalf("%d reads, %+v, %v", w.host(2).reads, got, w.host(2).suspects)
 	}
@@ -477,9 +476,11 @@ func TestUnrequestedChunks(t *testing.T) {
 	for _, id := range append(w.host(1).asked, 0, 1) {
 		for _, code := range []wire.Code{wire.OK, wire.Gone, wire.Full} {
 			p.Do(func() {
-				p.ship.Receive(3, wire.Message{Group: group, Own: &wire.Control{Kind: wire.ControlChunk, ID: id, Code: code, Data: []byte("forged")}})
-				p.ship.Receive(3, wire.Message{Group: group, Own: &wire.Control{Kind: wire.ControlChunk, ID: id, Code: code, File: "0000.log"}})
-				p.ship.Receive(3, wire.Message{Group: group, Own: &wire.Control{Kind: wire.ControlSnapStatus, ID: id}})
+				forged := &wire.Chunk{ID: id, Code: code, Data: []byte("forged")}
+				empty := &wire.Chunk{ID: id, Code: code, File: "0000.log"}
+				p.ship.Receive(3, wire.Message{Group: group, Control: forged})
+				p.ship.Receive(3, wire.Message{Group: group, Control: empty})
+				p.ship.Receive(3, wire.Message{Group: group, Control: &wire.SnapshotStatus{Index: id}})
 				p.ship.Receive(3, wire.Message{Group: group})
 			})
 		}

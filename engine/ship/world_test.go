@@ -169,8 +169,8 @@ func (p *process) PeerUp(env.NodeID)        {}
 func (p *process) PeerDown(peer env.NodeID) { p.ship.PeerDown(peer) }
 
 func (p *process) Send(to env.NodeID, m wire.Message) {
-	if m.Own.Kind == wire.ControlFetch {
-		p.h.asked = append(p.h.asked, m.Own.ID)
+	if o, ok := m.Control.(*wire.Fetch); ok {
+		p.h.asked = append(p.h.asked, o.ID)
 	}
 	f := wire.Frame{Cluster: 1, From: p.h.id, To: to, Messages: []wire.Message{m}}
 	p.network.Send(to, wire.LaneOf(m), wire.AppendFrame(nil, &f))

@@ -38,9 +38,10 @@ func heartbeats() wire.Frame {
 
 // chunks returns a frame with one piece of a file.
 func chunks() wire.Frame {
-	return wire.Frame{Cluster: 1, From: 1, To: 2, Incarnation: 3, Messages: []wire.Message{{Group: 7, Own: &wire.Control{
-		Kind: wire.ControlChunk, ID: 3<<32 | 17, File: "00000000000000001000.log", Offset: 1 << 20, Sum: 0xabcdef01, Data: make([]byte, 256<<10),
-	}}}}
+	chunk := &wire.Chunk{
+		ID: 3<<32 | 17, File: "00000000000000001000.log", Offset: 1 << 20, Sum: 0xabcdef01, Data: make([]byte, 256<<10),
+	}
+	return wire.Frame{Cluster: 1, From: 1, To: 2, Incarnation: 3, Messages: []wire.Message{{Group: 7, Control: chunk}}}
 }
 
 func BenchmarkAppendFrame(b *testing.B) {

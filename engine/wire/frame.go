@@ -30,15 +30,15 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Message is one message of one group. Exactly one of Raft and Own is set. Own is a
-// control message. Raft.To and Raft.From are replica ids.
+// Message is one message of one group. Exactly one of Raft and Control is set. Raft.To and
+// Raft.From are replica ids.
 type Message struct {
 	Group env.GroupID
 	// RetainFrom is a hint from the leader: every member has all entries below this index on its
 	// disk, so no member needs them from another one. 0 means unknown.
 	RetainFrom uint64
 	Raft       *raftpb.Message
-	Own        *Control
+	Control    Control
 }
 
 // Frame contains the messages that one node sends to another at the same time.

@@ -2,6 +2,7 @@ package wire_test
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -10,7 +11,8 @@ import (
 )
 
 // FuzzDecode checks that Decode returns a frame or an error for any bytes, and that a decoded frame
-// encodes to the same bytes again. The test first corrects the length, the version and the
+// encodes to the same bytes again. Control messages lose the slots that they do not use, so a frame
+// with them must keep its values instead. The test first corrects the length, the version and the
 // checksum, because hardly any input would pass these checks otherwise.
 func FuzzDecode(f *testing.F) {
 	whole := sample()
@@ -22,6 +24,10 @@ func FuzzDecode(f *testing.F) {
 	}
 	f.Add(wire.AppendFrame(nil, &wire.Frame{}))
 	f.Add(wire.AppendFrame(nil, &wire.Frame{Messages: []wire.Message{{Raft: &raftpb.Message{Type: raftpb.MsgVote.Enum()}}}}))
+	for _, c := range pinnedControls() {
+		f.Add(frameOf(f, "0700"+c.bytes))
+	}
+	f.Add(frameOf(f, "0700"+"82"+allSlots))
 	f.Add([]byte("no frame"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) >= wire.HeaderBytes {
@@ -33,8 +39,15 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again := wire.AppendFrame(nil, &got); !bytes.Equal(again, b) {
-			t.Fatalf("accepted %x, which encodes as %x", b, again)
+		again := wire.AppendFrame(nil, &got)
+		if bytes.Equal(again, b) {
+			return
 		}
+		hasControl := slices.ContainsFunc(got.Messages, func(m wire.Message) bool { return m.Control != nil })
+		second, err := wire.Decode(again)
+		if err != nil || !hasControl || len(again) > len(b) {
+			t.Fatalf("accepted %x, which encodes as %x: %v", b, again, err)
+		}
+		equal(t, second, got)
 	})
 }

@@ -14,22 +14,8 @@ const largeRequest = 16 << 10
 // data, so they use env.Urgent. Parts of files and raft's snapshot messages use env.Bulk. Other
 // messages about files are small and use env.Urgent, too.
 func LaneOf(m Message) env.Lane {
-	if m.Own != nil {
-		switch m.Own.Kind {
-		case ControlChunk:
-			return env.Bulk
-		case ControlProbe:
-			return probeLane(m.Own)
-		case ControlLeads:
-			// This message may be long and is sent repeatedly, so it must not delay urgent ones.
-			return env.Append
-		case ControlCommand, ControlAnswer:
-			if len(m.Own.Data) > largeRequest {
-				return env.Append
-			}
-		default:
-		}
-		return env.Urgent
+	if m.Control != nil {
+		return controlLane(m.Control)
 	}
 	switch m.Raft.GetType() {
 	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgProp:
@@ -39,6 +25,24 @@ func LaneOf(m Message) env.Lane {
 	default:
 		return env.Urgent
 	}
+}
+
+func controlLane(c Control) env.Lane {
+	switch l := c.layout(); l.kind {
+	case kindChunk:
+		return env.Bulk
+	case kindProbe:
+		return ProbeStep(l.count).lane()
+	case kindLeads:
+		// This message may be long and is sent repeatedly, so it must not delay urgent ones.
+		return env.Append
+	case kindCommand, kindAnswer:
+		if len(l.data) > largeRequest {
+			return env.Append
+		}
+	default:
+	}
+	return env.Urgent
 }
 
 // leavesNode reports whether a message of this type is sent from node to node. Raft uses the other

@@ -35,8 +35,9 @@ type block struct {
 
 // SizeHint returns an upper bound of the bytes that m adds to a frame.
 func SizeHint(m Message) int {
-	if m.Own != nil {
-		return m.Own.sizeHint()
+	if m.Control != nil {
+		l := m.Control.layout()
+		return l.sizeHint()
 	}
 	n := maxMessageBytes
 	if entries := m.Raft.GetEntries(); len(entries) > 0 {
@@ -58,12 +59,13 @@ func appendMessage(dst []byte, m *Message, large *[]largeEntry) []byte {
 	dst = binary.AppendUvarint(dst, uint64(m.Group))
 	dst = binary.AppendUvarint(dst, m.RetainFrom)
 	switch {
-	case m.Own == nil:
+	case m.Control == nil:
 		return appendRaft(dst, m.Raft, large)
 	case m.Raft != nil:
-		panic("wire: a message has both Raft and Own")
+		panic("wire: a message has both Raft and Control")
 	default:
-		return appendControl(dst, m.Own)
+		l := m.Control.layout()
+		return l.append(dst)
 	}
 }
 
@@ -117,7 +119,7 @@ func (r *reader) message(m *Message, k *block) {
 	m.RetainFrom = r.uvarint()
 	kind := r.byte()
 	if kind&controlBit != 0 {
-		m.Own = r.control(kind)
+		m.Control = r.control(kind)
 		return
 	}
 	m.Raft = r.raft(kind, k)

@@ -58,7 +58,7 @@ func TestListsOfHeartbeats(t *testing.T) {
 				want = append(want, h)
 			}
 		}
-		if got := slices.Collect(wire.Heartbeats(data[:min(cut, len(data))])); !slices.Equal(got, want) {
+		if got := slices.Collect(wire.HeartbeatList(data[:min(cut, len(data))]).All()); !slices.Equal(got, want) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	})

@@ -53,21 +53,24 @@ var anySnapshot = rapid.Custom(func(t *rapid.T) *raftpb.Snapshot {
 	return s
 })
 
-var anyControl = rapid.Custom(func(t *rapid.T) *wire.Control {
-	size := rapid.OneOf(rapid.Just(int64(0)), rapid.Int64Range(0, math.MaxInt64))
-	return &wire.Control{
-		Kind: wire.ControlKind(rapid.Uint8Range(uint8(wire.ControlFetch), uint8(wire.ControlVerified)).Draw(t, "kind")),
-		From: env.ReplicaID(number.Draw(t, "from")), To: env.ReplicaID(number.Draw(t, "to")), ID: number.Draw(t, "id"),
-		Term: number.Draw(t, "term"), Index: number.Draw(t, "index"), Disk: number.Draw(t, "disk"), Incarnation: number.Draw(t, "incarnation"),
-		File: rapid.StringN(0, 20, wire.MaxFileBytes).Draw(t, "file"), Bytes: size.Draw(t, "bytes"), Offset: size.Draw(t, "offset"),
-		Count: rapid.Uint32().Draw(t, "count"), Sum: rapid.Uint32().Draw(t, "sum"),
-		Code: wire.Code(rapid.Uint8Range(0, uint8(wire.Full)).Draw(t, "code")), Data: blob.Draw(t, "data"),
+var anyControl = rapid.Custom(func(t *rapid.T) wire.Control {
+	if rapid.Bool().Draw(t, "pinned") {
+		return rapid.SampledFrom(pinnedControls()).Draw(t, "pinned message").message
+	}
+	return &wire.Chunk{
+		ID: number.Draw(t, "id"), File: rapid.StringN(0, 20, wire.MaxFileBytes).Draw(t, "file"),
+		Offset: rapid.Int64Range(0, math.MaxInt64).Draw(t, "offset"), Sum: rapid.Uint32().Draw(t, "sum"),
+		Code: wire.Code(rapid.Uint8Range(0, uint8(wire.Full)).Draw(t, "code")),
+		Data: append([]byte(nil), blob.Draw(t, "data")...), // empty data is decoded as nil
 	}
 })
 
 var anyMessage = rapid.Custom(func(t *rapid.T) wire.Message {
-	if rapid.IntRange(0, 3).Draw(t, "own") == 0 {
-		return wire.Message{Group: env.GroupID(number.Draw(t, "group")), RetainFrom: number.Draw(t, "retain"), Own: anyControl.Draw(t, "message")}
+	if rapid.IntRange(0, 3).Draw(t, "control") == 0 {
+		return wire.Message{
+			Group: env.GroupID(number.Draw(t, "group")), RetainFrom: number.Draw(t, "retain"),
+			Control: anyControl.Draw(t, "message"),
+		}
 	}
 	m := &raftpb.Message{
 		Type: kinds.Draw(t, "type").Enum(), To: scalar(t, "to"), From: scalar(t, "from"), Term: scalar(t, "term"), LogTerm: scalar(t, "log term"),

@@ -15,14 +15,17 @@ type Stamp struct {
 
 // stampPrefix begins a stamp, which is the first message of its frame: a report of a lost replica of the group 0.
 // There is no such group, so programs that know no stamps skip the message.
-var stampPrefix = []byte{0, 0, controlBit | byte(ControlLost)}
+var stampPrefix = []byte{0, 0, controlBit | byte(kindLost)}
 
-// stampCount is the field Count of that message.
+// stampCount is the slot count of that message.
 const stampCount = 'S'
 
 func (s *Stamp) append(dst []byte) []byte {
-	o := Control{Kind: ControlLost, Count: stampCount, Term: s.Era, Index: s.Position, Incarnation: s.Seen, ID: s.SeenPosition, Data: s.History}
-	return appendControl(append(dst, 0, 0), &o)
+	l := layout{
+		kind: kindLost, count: stampCount, term: s.Era, index: s.Position, incarnation: s.Seen, id: s.SeenPosition,
+		data: s.History,
+	}
+	return l.append(append(dst, 0, 0))
 }
 
 // stamp reads the next message if it is a stamp.
@@ -31,12 +34,15 @@ func (r *reader) stamp() Stamp {
 		return Stamp{}
 	}
 	ahead := reader{b: r.b, at: r.at + len(stampPrefix)}
-	o := Control{Kind: ControlLost}
-	ahead.controlFields(&o)
-	unused := o.To != 0 || o.From != 0 || o.Disk != 0 || o.Bytes != 0 || o.Offset != 0 || o.Sum != 0 || o.Code != OK || o.File != ""
-	if ahead.bad != "" || o.Count != stampCount || unused {
+	var l layout
+	ahead.controlFields(&l)
+	unused := l.to != 0 || l.from != 0 || l.disk != 0 || l.bytes != 0 || l.offset != 0 ||
+		l.sum != 0 || l.code != OK || l.file != ""
+	if ahead.bad != "" || l.count != stampCount || unused {
 		return Stamp{}
 	}
 	r.at = ahead.at
-	return Stamp{Present: true, Era: o.Term, Position: o.Index, Seen: o.Incarnation, SeenPosition: o.ID, History: o.Data}
+	return Stamp{
+		Present: true, Era: l.term, Position: l.index, Seen: l.incarnation, SeenPosition: l.id, History: l.data,
+	}
 }

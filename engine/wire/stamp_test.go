@@ -1,8 +1,9 @@
 package wire_test
 
 import (
-	"bytes"
+	"encoding/hex"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -10,7 +11,7 @@ import (
 
 // TestStamp checks that a stamp has the bytes of a message that releases skip, and costs no allocation.
 func TestStamp(t *testing.T) {
-	status := wire.Message{Own: &wire.Control{Kind: wire.ControlNodeStatus}}
+	status := wire.Message{Control: &wire.NodeStatus{}}
 	plain := wire.Frame{Cluster: 1, From: 2, To: 3, Messages: []wire.Message{status}}
 	stamped := plain
 	stamped.Stamp = wire.Stamp{Present: true, Era: 4, Position: 5, Seen: 6, SeenPosition: 7, History: []byte("history")}
@@ -19,15 +20,16 @@ func TestStamp(t *testing.T) {
 		t.Errorf("decoded %+v, %v", got, err)
 	}
 
-	lost := &wire.Control{Kind: wire.ControlLost, Count: 83, Term: 4, Index: 5, Incarnation: 6, ID: 7, Data: []byte("history")}
-	released := plain
-	released.Messages = []wire.Message{{Own: lost}, status}
-	if !bytes.Equal(b, wire.AppendFrame(nil, &released)) {
-		t.Error("a stamp is not encoded as a report for the group 0")
+	// This is a lost replica of the group 0, with the slots id, term, index, incarnation, count and data.
+	const stamp = "0000" + "85" + "5c22" + "07" + "04" + "05" + "06" + "53" + "07686973746f7279"
+	if got := hex.EncodeToString(b[wire.HeaderBytes:]); !strings.HasPrefix(got, stamp) {
+		t.Errorf("the messages are %s, want %s first", got, stamp)
 	}
-	lost.From = 9
-	if got, err := wire.Decode(wire.AppendFrame(nil, &released)); err != nil || !reflect.DeepEqual(got, released) {
-		t.Errorf("a message that is no stamp is decoded as %+v, %v", got, err)
+	// With the slot from, it is no stamp.
+	other, err := wire.Decode(frameOf(t, "0000"+"85"+"5e22"+"09"+stamp[10:]))
+	want := []wire.Message{{Control: &wire.Lost{Replica: 9, Nonce: 7, Incarnation: 6}}}
+	if err != nil || other.Stamp.Present || !reflect.DeepEqual(other.Messages, want) {
+		t.Errorf("a message that is no stamp is decoded as %+v, %v", other, err)
 	}
 
 	allocations := func(f *wire.Frame) float64 {

@@ -23,7 +23,7 @@ func entry(term, index uint64, data string) *raftpb.Entry {
 	return &raftpb.Entry{Term: &term, Index: &index, Type: raftpb.EntryNormal.Enum(), Data: []byte(data)}
 }
 
-// sample returns a frame that uses every field.
+// sample returns a frame that uses every field of the messages of raft.
 func sample() wire.Frame {
 	id := func(v uint64) *uint64 { return &v }
 	return wire.Frame{
@@ -46,11 +46,10 @@ func sample() wire.Frame {
 					},
 				}},
 			}},
-			{Group: 9, Own: &wire.Control{
-				Kind: wire.ControlChunk, From: 12, To: 11, ID: 1 << 40, Term: 6, Index: 1000, Disk: math.MaxUint64, Incarnation: 3,
-				File: "segment.log", Bytes: math.MaxInt64, Offset: 512, Count: math.MaxUint32, Sum: 77, Code: wire.Full, Data: []byte("bytes"),
+			{Group: 9, Control: &wire.Chunk{
+				ID: 1 << 40, File: "segment.log", Offset: 512, Sum: 77, Code: wire.Full, Data: []byte("bytes"),
 			}},
-			{Own: &wire.Control{Kind: wire.ControlNodeStatus}},
+			{Control: &wire.NodeStatus{}},
 		},
 	}
 }
@@ -74,12 +73,12 @@ func equal(t interface {
 		if g.Group != w.Group || g.RetainFrom != w.RetainFrom {
 			t.Fatalf("message %d: group %d retain %d, want %d and %d", i, g.Group, g.RetainFrom, w.Group, w.RetainFrom)
 		}
-		if (g.Own == nil) != (w.Own == nil) || (g.Raft == nil) != (w.Raft == nil) {
+		if (g.Control == nil) != (w.Control == nil) || (g.Raft == nil) != (w.Raft == nil) {
 			t.Fatalf("message %d: got %v, want %v", i, g, w)
 		}
-		if w.Own != nil {
-			if !reflect.DeepEqual(g.Own, canonicalControl(w.Own)) {
-				t.Fatalf("message %d: got %+v, want %+v", i, g.Own, w.Own)
+		if w.Control != nil {
+			if !reflect.DeepEqual(g.Control, w.Control) {
+				t.Fatalf("message %d: got %+v, want %+v", i, g.Control, w.Control)
 			}
 			continue
 		}
@@ -87,15 +86,6 @@ func equal(t interface {
 			t.Fatalf("message %d: got %v, want %v", i, g.Raft, w.Raft)
 		}
 	}
-}
-
-// canonicalOwn returns a copy in which empty data is nil.
-func canonicalControl(o *wire.Control) *wire.Control {
-	c := *o
-	if len(c.Data) == 0 {
-		c.Data = nil
-	}
-	return &c
 }
 
 // canonical returns a copy in which every number is set and empty byte strings and lists are nil,
@@ -137,6 +127,19 @@ func resum(b []byte) []byte {
 	return b
 }
 
+// frameOf returns a frame with one message, which is given in hexadecimal.
+func frameOf(tb testing.TB, message string) []byte {
+	tb.Helper()
+	body, err := hex.DecodeString(message)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	b := append(make([]byte, wire.HeaderBytes), body...)
+	b[8] = 2  // the version
+	b[12] = 1 // the number of messages
+	return resum(b)
+}
+
 func TestSampleRoundTrip(t *testing.T) {
 	f := sample()
 	b := wire.AppendFrame([]byte("before"), &f)
@@ -166,10 +169,9 @@ func TestBytes(t *testing.T) {
 		"03" + "00" + "03" + "6f6e65" + "04" + "05" + "00" + "08" + "67" + "03" + "666172" +
 		// group 300, MsgHeartbeat, mask 0x0807: to, from, term, context
 		"ac02" + "00" + "08" + "0708" + "02" + "01" + "01" + "04" + "72656164" +
-		// group 9, chunk, mask 0x3fff: to, from, id, term, index, disk, incarnation
-		"09" + "00" + "82" + "ff3f" + "0b" + "0c" + "808080808020" + "06" + "e807" + "ffffffffffffffffff01" + "03" +
-		// bytes, offset, count, sum, code, file, data
-		"ffffffffffffffff7f" + "8004" + "ffffffff0f" + "4d" + "06" + "0b" + "7365676d656e742e6c6f67" + "05" + "6279746573"
+		// group 9, chunk, mask 0x3d04: id, offset, sum, code, file, data
+		"09" + "00" + "82" + "043d" + "808080808020" + "8004" + "4d" + "06" +
+		"0b" + "7365676d656e742e6c6f67" + "05" + "6279746573"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -252,48 +254,42 @@ func TestEnvelopeRefuses(t *testing.T) {
 // intact.
 func TestMessageRefuses(t *testing.T) {
 	for name, message := range map[string]string{
-		"ends in the mask":         "0100080100",
-		"local: hup":               "0100000000",
-		"local: storage response":  "0100140000",
-		"local: forget leader":     "0100170000",
-		"type 24":                  "0100180000",
-		"own: no kind":             "0100800000",
-		"own: kind 127":            "0100ff0000",
-		"own: unknown field":       "0100810040",
-		"own: zero":                "010081010000",
-		"own: negative bytes":      "0100818000ffffffffffffffffff01",
-		"own: count of 33 bits":    "01008100028080808010",
-		"own: sum of 33 bits":      "01008100048080808010",
-		"own: code 7":              "010081000807",
-		"own: empty file":          "010081001000",
-		"own: empty data":          "010081002000",
-		"own: file of 129 bytes":   "01008100108101" + strings.Repeat("61", 129),
-		"own: data beyond":         "0100810020056161",
-		"unknown field":            "0100080010",
-		"zero that is present":     "010008010000",
-		"long integer":             "01000801008100",
-		"integer of 70 bits":       "0100080100ffffffffffffffffffff01",
-		"no entries, present":      "010003000200",
-		"entries beyond the frame": "01000300027f0000",
-		"entry type 3":             "0100030002010300",
-		"entry flag 16":            "0100030002011000",
-		"term said twice":          "010003000201040000",
-		"index said twice":         "010003000201080100",
-		"data beyond the frame":    "01000300020100050000",
-		"empty context":            "010003000800",
-		"snapshot: unknown flag":   "010007000410",
-		"snapshot: conf only":      "01000700040400000000",
-		"snapshot: auto-leave":     "01000700040a0101",
-		"snapshot: empty data":     "01000700040100",
-		"snapshot: voters beyond":  "0100070004060101ffffff7f",
+		"ends in the mask":           "0100080100",
+		"local: hup":                 "0100000000",
+		"local: storage response":    "0100140000",
+		"local: forget leader":       "0100170000",
+		"type 24":                    "0100180000",
+		"control: no kind":           "0100800000",
+		"control: kind 127":          "0100ff0000",
+		"control: unknown field":     "0100810040",
+		"control: zero":              "010081010000",
+		"control: negative bytes":    "0100818000ffffffffffffffffff01",
+		"control: count of 33 bits":  "01008100028080808010",
+		"control: sum of 33 bits":    "01008100048080808010",
+		"control: code 7":            "010081000807",
+		"control: empty file":        "010081001000",
+		"control: empty data":        "010081002000",
+		"control: file of 129 bytes": "01008100108101" + strings.Repeat("61", 129),
+		"control: data beyond":       "0100810020056161",
+		"unknown field":              "0100080010",
+		"zero that is present":       "010008010000",
+		"long integer":               "01000801008100",
+		"integer of 70 bits":         "0100080100ffffffffffffffffffff01",
+		"no entries, present":        "010003000200",
+		"entries beyond the frame":   "01000300027f0000",
+		"entry type 3":               "0100030002010300",
+		"entry flag 16":              "0100030002011000",
+		"term said twice":            "010003000201040000",
+		"index said twice":           "010003000201080100",
+		"data beyond the frame":      "01000300020100050000",
+		"empty context":              "010003000800",
+		"snapshot: unknown flag":     "010007000410",
+		"snapshot: conf only":        "01000700040400000000",
+		"snapshot: auto-leave":       "01000700040a0101",
+		"snapshot: empty data":       "01000700040100",
+		"snapshot: voters beyond":    "0100070004060101ffffff7f",
 	} {
-		body, err := hex.DecodeString(message)
-		if err != nil {
-			t.Fatal(err)
-		}
-		b := append(make([]byte, wire.HeaderBytes), body...)
-		b[8], b[12] = 2, 1
-		if got, err := wire.Decode(resum(b)); !errors.Is(err, wire.ErrMalformed) {
+		if got, err := wire.Decode(frameOf(t, message)); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: got %v, %v", name, got, err)
 		}
 	}
@@ -326,12 +322,10 @@ func TestMisusePanics(t *testing.T) {
 
 func TestControlMisusePanics(t *testing.T) {
 	for name, m := range map[string]wire.Message{
-		"no kind":      {Own: &wire.Control{}},
-		"unknown kind": {Own: &wire.Control{Kind: wire.ControlVerified + 1}},
-		"unknown code": {Own: &wire.Control{Kind: wire.ControlChunk, Code: wire.Full + 1}},
-		"long name":    {Own: &wire.Control{Kind: wire.ControlFetch, File: strings.Repeat("a", wire.MaxFileBytes+1)}},
-		"negative":     {Own: &wire.Control{Kind: wire.ControlFetch, Offset: -1}},
-		"both":         {Own: &wire.Control{Kind: wire.ControlFetch}, Raft: &raftpb.Message{Type: raftpb.MsgApp.Enum()}},
+		"unknown code": {Control: &wire.Chunk{Code: wire.Full + 1}},
+		"long name":    {Control: &wire.Fetch{File: strings.Repeat("a", wire.MaxFileBytes+1)}},
+		"negative":     {Control: &wire.Fetch{Offset: -1}},
+		"both":         {Control: &wire.Fetch{}, Raft: &raftpb.Message{Type: raftpb.MsgApp.Enum()}},
 	} {
 		if !panics(func() { wire.AppendFrame(nil, &wire.Frame{Messages: []wire.Message{m}}) }) {
 			t.Errorf("%s: no panic", name)
@@ -340,7 +334,11 @@ func TestControlMisusePanics(t *testing.T) {
 }
 
 func TestNames(t *testing.T) {
-	if got := wire.ControlSnapStatus.String() + " " + wire.ControlKind(0).String() + " " + wire.NotHere.String() + " " + wire.Code(99).String(); got != "snap-status control? not here code?" {
+	got := strings.Join([]string{
+		wire.Describe(&wire.SnapshotStatus{}), wire.Describe(&wire.Fetch{File: "a.log"}),
+		wire.Describe(&wire.Verified{}), wire.NotHere.String(), wire.Code(99).String(),
+	}, ", ")
+	if got != "snap-status, fetch a.log, verified, not here, code?" {
 		t.Error(got)
 	}
 }
@@ -361,17 +359,10 @@ func TestLaneOf(t *testing.T) {
 			t.Errorf("%s takes lane %s, want %s", kind, got, want)
 		}
 	}
-	for kind := wire.ControlFetch; kind <= wire.ControlVerified; kind++ {
-		want := env.Urgent
-		switch kind {
-		case wire.ControlChunk:
-			want = env.Bulk
-		case wire.ControlLeads:
-			want = env.Append
-		default:
-		}
-		if got := wire.LaneOf(wire.Message{Own: &wire.Control{Kind: kind}}); got != want {
-			t.Errorf("%s takes lane %s, want %s", kind, got, want)
+	large := make([]byte, 16<<10+1)
+	for _, c := range []wire.Control{&wire.Request{Data: large}, &wire.Answer{ID: 1, Data: large}} {
+		if got := wire.LaneOf(wire.Message{Control: c}); got != env.Append {
+			t.Errorf("a large %T takes lane %s", c, got)
 		}
 	}
 }

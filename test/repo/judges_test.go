@@ -31,7 +31,7 @@ var onlyRead = map[string]string{
 
 	"schedule.Schedule": "ForgetsProducers", "schedule.Engine": "ForgetsProducers", "schedule.WorkloadSpec": "Compacted",
 	"env.Event": "CheckpointIndex MinISR Offsets Records", "record.Header": "Control NextOffset",
-	"wire.Control": "IsIncarnationReminder Promise", "kafka.Response": "RecordBytes",
+	"kafka.Response":     "RecordBytes",
 	"metadata.State":     "Append ConfigsOf Deleted Evacuate Moving MovingCount Node Nodes Partition Partitions Quotas Rules Topic TopicByID Topics Verdict Version",
 	"metadata.Partition": "Holders Moving", "metadata.Topic": "Group Partitions",
 	"groups.State": "AllPending Group IDs Load Save Transactions", // an oracle loads only into a new state

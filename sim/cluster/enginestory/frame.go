@@ -40,15 +40,16 @@ func DescribeFrame(b []byte) string {
 
 // isHeartbeat reports whether a message is a leader's heartbeat, a list of them, or the answer to either.
 func isHeartbeat(m *wire.Message) bool {
-	if m.Own != nil {
-		return m.Own.Kind == wire.ControlHeartbeats || m.Own.Kind == wire.ControlHeard
+	switch m.Control.(type) {
+	case *wire.Heartbeats, *wire.Heard:
+		return true
 	}
 	return m.Raft.GetType() == raftpb.MsgHeartbeat || m.Raft.GetType() == raftpb.MsgHeartbeatResp
 }
 
 func describeMessage(m *wire.Message) string {
-	if m.Own != nil {
-		return strings.TrimSpace(fmt.Sprintf("%v %s", m.Own.Kind, m.Own.File))
+	if m.Control != nil {
+		return wire.Describe(m.Control)
 	}
 	r := m.Raft
 	refused := map[bool]string{true: "refuses ", false: "grants "}[r.GetReject()]

@@ -7,8 +7,24 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// Heartbeat is a leader's heartbeat to one follower, as an item in the data of ControlHeartbeats.
-// ControlHeard repeats the items whose followers follow this leader.
+// Heartbeats has the heartbeats of many groups. Its group is 0.
+type Heartbeats struct {
+	List HeartbeatList
+}
+
+func (o *Heartbeats) layout() layout { return layout{kind: kindHeartbeats, data: o.List} }
+
+// Heard answers Heartbeats. It repeats the items whose followers follow the leader. Its group is 0.
+type Heard struct {
+	List HeartbeatList
+}
+
+func (o *Heard) layout() layout { return layout{kind: kindHeard, data: o.List} }
+
+// HeartbeatList is a sequence of heartbeats, as Heartbeat.Append writes them.
+type HeartbeatList []byte
+
+// Heartbeat is a leader's heartbeat to one follower.
 type Heartbeat struct {
 	Group            env.GroupID
 	Leader, Follower env.ReplicaID
@@ -25,10 +41,10 @@ func (h Heartbeat) Append(dst []byte) []byte {
 	return dst
 }
 
-// Heartbeats yields the items of a list. It stops at a malformed one.
-func Heartbeats(data []byte) iter.Seq[Heartbeat] {
+// All yields the items of the list. It stops at a malformed one.
+func (list HeartbeatList) All() iter.Seq[Heartbeat] {
 	return func(yield func(Heartbeat) bool) {
-		for r := (reader{b: data}); r.at < len(data); {
+		for r := (reader{b: list}); r.at < len(list); {
 			h := Heartbeat{
 				Group: env.GroupID(r.uvarint()), Leader: env.ReplicaID(r.uvarint()), Follower: env.ReplicaID(r.uvarint()),
 				Term: r.uvarint(), Commit: r.uvarint(), RetainFrom: r.uvarint(),
