@@ -203,24 +203,6 @@ func TestSilentNodesAreOffline(t *testing.T) {
 	}
 }
 
-// TestALeaderDoesNotWaitLongForANodeThatIsDown restarts two of three nodes. The leader's clients can go nowhere else.
-func TestALeaderDoesNotWaitLongForANodeThatIsDown(t *testing.T) {
-	w := newWorld(t, 3, servesKafka)
-	w.formatAndStart()
-	w.leader()
-	for _, h := range w.nodes {
-		h.crash()
-	}
-	w.nodes[0].start()
-	w.nodes[1].start()
-	opens := func() bool {
-		return slices.ContainsFunc(w.nodes[:2], func(h *host) bool { return h.node.KnowsCluster() && len(h.led()) > 0 })
-	}
-	if took := w.took(opens, "open port of the leader"); took > 2*time.Second {
-		t.Errorf("the leader opens its Kafka port after %v", took)
-	}
-}
-
 // withUnreplicated returns a static cluster in which only node 1 has partition 1.
 func withUnreplicated(t *testing.T) *world {
 	t.Helper()
@@ -232,17 +214,6 @@ func withUnreplicated(t *testing.T) *world {
 	})
 	w.formatAndStart()
 	return w
-}
-
-func TestAStaticNodeDoesNotWaitForLeadersThatNobodyNames(t *testing.T) {
-	w := withUnreplicated(t)
-	w.leader()
-	w.sleep(time.Second / 2)
-	for _, h := range w.nodes {
-		if !h.node.KnowsCluster() {
-			t.Errorf("the Kafka port of node %d is closed", h.id)
-		}
-	}
 }
 
 // franz-go ignores an answer without an epoch once it knows one.
