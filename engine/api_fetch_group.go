@@ -37,6 +37,13 @@ func (g *FetchGroup) room(f *fetch) int {
 	return min(f.request.MaxBytes, g.MaxBytes-g.reserved-(g.bytes-f.counted))
 }
 
+// reserve changes the bytes that the group's unfinished reads are expected to return.
+func (g *FetchGroup) reserve(bytes int64) {
+	if g != nil {
+		g.reserved += int(bytes)
+	}
+}
+
 // resume continues the deferred fetches, as far as it is known whether there is room for them.
 func (g *FetchGroup) resume() {
 	if g == nil || g.resuming {

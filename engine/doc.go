@@ -61,7 +61,7 @@
 //	Where are the timestamps of produced records corrected?      partition_produce.go, node_clock.go
 //	When does a batch of a transaction wait, and for whom?       partition_transactions.go
 //	How does an operator find and abort a transaction?           partition_producers.go
-//	When do fetches wait?                                        partition_fetch.go, node_disk_reads.go
+//	When do fetches wait?                                        partition_fetch.go, package reads
 //	When does a follower serve fetches?                          partition_follower_reads.go
 //	What happens to requests that a new leader gets too early?   partition_early.go
 //	When are records deleted, and when their files?              partition_retention.go, wal/trim.go

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/crc"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/internal/reads"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/membership"
@@ -103,16 +104,15 @@ type Node struct {
 	removals due // when the replicas of a static cluster ask next whether they were removed
 
 	// These fields are for requests of clients.
-	window    produceWindow
-	commands  commands
-	reads     readBuffers
-	opener    record.Opener // opens the batches of requests without record.Opened
-	fetched   int64         // bytes that fetches are reading from the disk
-	diskReads diskReads     // reads that wait for their turn
-	searches  searches      // searches by timestamp
-	transfers []transfer    // requests of clients to transfer leadership that are not answered yet
-	passedOn  passedOn
-	unsent    unsent
+	window      produceWindow
+	commands    commands
+	reads       *reads.Queue
+	readBuffers reads.Buffers
+	opener      record.Opener // opens the batches of requests without record.Opened
+	searches    searches      // searches by timestamp
+	transfers   []transfer    // requests of clients to transfer leadership that are not answered yet
+	passedOn    passedOn
+	unsent      unsent
 
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.
@@ -161,6 +161,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	n.peers = newPeers(n)
 	n.disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom, fail: n.fail}
 	n.env.Disk = insistingDisk{n.disk, n}
+	n.reads = reads.NewQueue(cfg.FetchBytes)
 	n.window.routes = map[uint64]*route{}
 	n.settings = newSettings(&n.cfg)
 	n.wallTime.own = wallOffset(e.Clock)

@@ -56,7 +56,7 @@ func (n *Node) Bounds() []Bound {
 		{"ProduceWindowBytes", "bytes", n.window.used, n.cfg.ProduceWindowBytes},
 		{"LogTailsBytes", "bytes", n.tails.Bytes(), n.cfg.LogTailsBytes},
 		{"BacklogBytes", "bytes", n.space.backlog, n.cfg.BacklogBytes},
-		{"FetchBytes", "bytes", n.fetched, n.cfg.FetchBytes},
+		{"FetchBytes", "bytes", n.reads.RunningBytes(), n.cfg.FetchBytes},
 		{"OutboxBytes", "bytes", n.outbox.most(), int64(n.cfg.OutboxBytes)},
 		{"MaxOpenFiles", "files", int64(n.pool.Open()), int64(n.cfg.MaxOpenFiles)},
 		{"CheckpointsAtOnce", "checkpoints", int64(n.release.running), int64(max(n.release.allowed, n.cfg.CheckpointsAtOnce))},

@@ -30,6 +30,7 @@ func (n *Node) kill() {
 }
 
 func (n *Node) killPartitions() {
+	n.reads.Stop()
 	for p := range n.hosted() {
 		p.kill()
 		p.fetches.waiting, p.fetches.reading, p.early = nil, nil, nil

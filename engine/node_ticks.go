@@ -48,7 +48,7 @@ func (n *Node) onTick() {
 		n.pool.Sweep(now, sweptSyncs)
 	}
 	if n.unread.passed(now, time.Second) {
-		n.reads.free()
+		n.readBuffers.Trim()
 	}
 	if n.trims.passed(now, n.cfg.RetentionEvery) {
 		n.retain()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/reads"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -93,7 +94,7 @@ func (p *partition) confirm(f *fetch) {
 // fetch answers the request at once, or waits for more records if the request allows that.
 func (p *partition) fetch(f *fetch) {
 	p.unhold(f)
-	p.node.reads.give(f.lent) // the batches are read again
+	p.node.readBuffers.Give(f.lent) // the batches are read again
 	f.lent = nil
 	code, end := p.checkFetch(&f.request), p.log.EndOffset()
 	if code == OffsetOutOfRange && f.request.Offset > end && p.asksFollower(&f.request) {
@@ -135,27 +136,26 @@ func (p *partition) fetch(f *fetch) {
 
 // reserve reads up to the offset `end` as soon as the node has room for the batches.
 func (p *partition) reserve(f *fetch, end int64, maxBytes int) {
-	n, g, bytes := p.node, f.request.Group, p.diskBytes(f.request.Offset, maxBytes)
-	if g == nil && n.tooManySingleReads(bytes) {
+	queue := p.node.reads
+	g := f.request.Group
+	read := reads.Read{
+		Bytes:     p.diskBytes(f.request.Offset, maxBytes),
+		Single:    g == nil,
+		Completes: g != nil && g.resuming,
+	}
+	if queue.Refuses(read) {
 		p.answerFetch(f, ThrottlingQuotaExceeded, nil)
 		return
 	}
-	count := func(bytes int64) {
-		if g == nil {
-			n.diskReads.single += bytes
-		} else {
-			g.reserved += int(bytes)
-		}
-	}
 	done := func(batches []byte, err error) {
-		count(-bytes)
-		n.endRead(bytes)
+		g.reserve(-read.Bytes)
+		queue.Done(read)
 		p.read(f, end, batches, err)
 		g.resume()
 	}
-	count(bytes)
+	g.reserve(read.Bytes)
 	p.fetches.reading = append(p.fetches.reading, f)
-	n.readInTurn(bytes, g != nil && g.resuming, func() {
+	queue.Add(read, func() {
 		if f.done == nil { // the replica has ended meanwhile
 			done(nil, nil)
 			return
@@ -164,11 +164,19 @@ func (p *partition) reserve(f *fetch, end int64, maxBytes int) {
 	})
 }
 
+// diskBytes estimates how many bytes a read of the log takes from the disk.
+func (p *partition) diskBytes(offset int64, maxBytes int) int64 {
+	if log, ok := p.log.(interface{ DiskBytes(int64, int) int64 }); ok {
+		return log.DiskBytes(offset, maxBytes)
+	}
+	return int64(maxBytes)
+}
+
 // readLog reads into memory that the node lends to the fetch.
 func (p *partition) readLog(f *fetch, end int64, maxBytes int, done func(batches []byte, err error)) {
 	var lent [][]byte
 	memory := func(size int) []byte {
-		b := p.node.reads.take(size)
+		b := p.node.readBuffers.Take(size)
 		lent = append(lent, b)
 		return b
 	}
@@ -256,14 +264,13 @@ func (p *partition) checkFetch(r *FetchRequest) Code {
 // wait, or they keep too many bytes, it is answered at once.
 func (p *partition) await(f *fetch, have []byte) {
 	n, g := p.node, f.request.Group
-	crowded := len(p.fetches.waiting) >= n.cfg.MaxWaiters || !n.fitsFetchBytes(n.diskReads.held, int64(len(have)))
-	if n.env.Clock.Monotonic() >= f.deadline || crowded || g != nil && g.ended {
+	over := n.env.Clock.Monotonic() >= f.deadline || (g != nil && g.ended)
+	if over || len(p.fetches.waiting) >= n.cfg.MaxWaiters || !n.reads.TryHold(len(have)) {
 		p.answerFetch(f, None, have)
 		return
 	}
 	p.fetches.waiting = append(p.fetches.waiting, f)
 	f.have = have
-	n.diskReads.held += int64(len(have))
 	if g != nil && !f.joined {
 		f.joined = true
 		g.waiting = append(g.waiting, func() { p.endWait(f) })
@@ -273,7 +280,7 @@ func (p *partition) await(f *fetch, have []byte) {
 
 // unhold drops the batches that a fetch has kept while it waited.
 func (p *partition) unhold(f *fetch) {
-	p.node.diskReads.held -= int64(len(f.have))
+	p.node.reads.Unhold(len(f.have))
 	f.have = nil
 }
 
@@ -322,7 +329,7 @@ func (p *partition) answerFetch(f *fetch, code Code, batches []byte) {
 		response.Aborted = f.aborted
 	}
 	if lent := f.lent; len(lent) > 0 {
-		response.Release = func() { p.node.reads.give(lent) }
+		response.Release = func() { p.node.readBuffers.Give(lent) }
 	}
 	done(response)
 	f.request.Group.End()
