@@ -57,7 +57,7 @@
 //	Which states can a partition have on a node?                 partition_phase.go
 //	How do replicated and unreplicated partitions differ?        partition_kind.go
 //	When is a produce refused, and when is it acknowledged?      partition_produce.go, partition_replicated.go
-//	What happens when producers send too much?                   node_produce_window.go
+//	What happens when producers send too much?                   package admit, partition_admission.go
 //	Where are the timestamps of produced records corrected?      partition_produce.go, node_clock.go
 //	When does a batch of a transaction wait, and for whom?       partition_transactions.go
 //	How does an operator find and abort a transaction?           partition_producers.go

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/admit"
 	"github.com/lockstep-log/lockstep/engine/internal/crc"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/internal/reads"
@@ -104,7 +105,7 @@ type Node struct {
 	removals due // when the replicas of a static cluster ask next whether they were removed
 
 	// These fields are for requests of clients.
-	window      produceWindow
+	window      *admit.Window[produceCall]
 	commands    commands
 	reads       *reads.Queue
 	readBuffers reads.Buffers
@@ -162,7 +163,10 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	n.disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom, fail: n.fail}
 	n.env.Disk = insistingDisk{n.disk, n}
 	n.reads = reads.NewQueue(cfg.FetchBytes)
-	n.window.routes = map[uint64]*route{}
+	n.window = admit.NewWindow[produceCall](admit.Config{
+		WindowBytes: cfg.ProduceWindowBytes, MaxWaiting: cfg.MaxWaiters, Clock: e.Clock, Ready: n.Ready,
+		Headroom: func(most int64) int64 { return n.journal.Headroom(most) }, // the journal is opened later
+	})
 	n.settings = newSettings(&n.cfg)
 	n.wallTime.own = wallOffset(e.Clock)
 	n.turn.end, n.ticked, n.release.next = n.endTurn, n.onTick, n.onReleased

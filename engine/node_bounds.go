@@ -53,7 +53,7 @@ func (n *Node) Bounds() []Bound {
 		{"Journal.WindowBytes", "bytes", j.WindowBytes + j.ColdBytes, n.cfg.Journal.WindowBytes},
 		{"Journal.PendingBytes", "bytes", j.PendingBytes, j.PendingLimit},
 		{"Journal.MaxBytes", "bytes", n.journal.Needed(), n.cfg.Journal.MaxBytes},
-		{"ProduceWindowBytes", "bytes", n.window.used, n.cfg.ProduceWindowBytes},
+		{"ProduceWindowBytes", "bytes", n.window.UsedBytes(), n.cfg.ProduceWindowBytes},
 		{"LogTailsBytes", "bytes", n.tails.Bytes(), n.cfg.LogTailsBytes},
 		{"BacklogBytes", "bytes", n.space.backlog, n.cfg.BacklogBytes},
 		{"FetchBytes", "bytes", n.reads.RunningBytes(), n.cfg.FetchBytes},

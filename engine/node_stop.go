@@ -75,7 +75,7 @@ func (n *Node) retire() {
 	for p := range n.hosted() {
 		p.retire()
 		p.failFetches(NotLeaderOrFollower)
-		p.failWaitingBatches(NotLeaderOrFollower)
+		p.admission.RefuseWaiting(replica.ErrNotLeader)
 		if p.coordinator != nil {
 			p.coordinator.Close()
 		}

@@ -110,7 +110,7 @@ func (n *Node) tickPartitions() {
 		p.skipped = between && p.shares
 		if !p.skipped {
 			p.tick(now)
-			p.tickAdmission(now)
+			p.admission.Tick(now)
 			p.shares = p.replica.SharesHeartbeats()
 		}
 		p.expireFetches()
@@ -128,7 +128,7 @@ func (p *partition) needsTicks() bool {
 		return false
 	case !p.replica.Resting() || len(p.fetches.waiting)+len(p.early) > 0:
 		return true
-	case p.admission.cost > 0 || len(p.admission.waiting) > 0:
+	case !p.admission.Idle():
 		return true
 	default:
 		return p.keeper != nil && (p.keeper.Backlog() > 0 || p.keeper.NoSpace())

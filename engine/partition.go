@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/direct"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/admit"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -56,7 +57,7 @@ type partition struct {
 
 	placement
 	early      []earlyRequest // requests that wait until this node can serve as the new leader
-	admission  admission
+	admission  *admit.Queue[produceCall]
 	awaited    awaited
 	fetches    fetches
 	referrals  []referral // the newest fetches that this leader has referred to followers
@@ -239,7 +240,8 @@ func codeOf(err error) Code {
 		return NotEnoughReplicasAfterAppend
 	case errors.Is(err, replica.ErrTimeout), errors.Is(err, direct.ErrTimeout):
 		return RequestTimedOut
-	case errors.Is(err, replica.ErrOverloaded), errors.Is(err, direct.ErrOverloaded):
+	case errors.Is(err, replica.ErrOverloaded), errors.Is(err, direct.ErrOverloaded),
+		errors.Is(err, admit.ErrOverloaded):
 		return ThrottlingQuotaExceeded
 	case errors.Is(err, replica.ErrFenced), errors.Is(err, replica.ErrStorage), errors.Is(err, env.ErrNoSpace):
 		return KafkaStorageError

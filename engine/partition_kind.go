@@ -55,9 +55,9 @@ type kind interface {
 	membersAccept(batchBytes int) bool
 	// fits returns an error code if the batch is larger than the limit of the topic.
 	fits(batchBytes int) Code
-	// produce appends a batch that checkBatch has accepted. If `corrected` is true, the timestamps
+	// appendBatch appends a batch that checkBatch has accepted. If `corrected` is true, the timestamps
 	// in the batch are wrong, and must be replaced by those in the parameter `header`.
-	produce(batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced)
+	appendBatch(batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced)
 	// trim deletes all records before offset.
 	trim(offset int64, timeout time.Duration, done func(replica.Outcome))
 	// deleteRecords handles a client's request to delete all records before offset. Some or all of
@@ -93,5 +93,6 @@ func newPartition(n *Node, spec *Partition) *partition {
 	} else {
 		p.kind = replicated{p}
 	}
+	p.admission = p.newAdmission()
 	return p
 }

@@ -19,15 +19,25 @@ import (
 // If the request is accepted, `done` is called when the batch is acknowledged, when this node loses
 // the leadership, or at the deadline.
 func (n *Node) Produce(r ProduceRequest, done func(ProduceResponse)) {
-	locate(n, r.Topic, r.Partition, r.Timeout, r, done, (*Node).admitBatch)
+	locate(n, r.Topic, r.Partition, r.Timeout, r, done, (*Node).produce)
 }
 
 func (n *Node) produce(p *partition, code Code, r ProduceRequest, done func(ProduceResponse)) {
 	if code != None {
-		leader, epoch := n.leaderHint(r.Topic, r.Partition)
-		done(ProduceResponse{Err: code, BaseOffset: -1, Leader: leader, LeaderEpoch: epoch, LogStart: -1})
+		done(n.notProduced(&r, code))
 		return
 	}
+	p.admit(r, done)
+}
+
+// notProduced returns the response for a request whose partition is not available on this node.
+func (n *Node) notProduced(r *ProduceRequest, code Code) ProduceResponse {
+	leader, epoch := n.leaderHint(r.Topic, r.Partition)
+	return ProduceResponse{Err: code, BaseOffset: -1, Leader: leader, LeaderEpoch: epoch, LogStart: -1}
+}
+
+// produce checks a batch that was admitted, and appends it to the log.
+func (p *partition) produce(r ProduceRequest, done func(ProduceResponse)) {
 	answer := func(code Code, unknown bool, base int64) {
 		a := p.produced(code, base)
 		a.Unknown = unknown
@@ -37,7 +47,7 @@ func (n *Node) produce(p *partition, code Code, r ProduceRequest, done func(Prod
 		}
 		done(a)
 	}
-	header, corrected, code := n.checkBatch(&r, p)
+	header, corrected, code := p.checkBatch(&r)
 	var rejected *RejectedRecord
 	if i, found := r.Opened.Keyless(); found && p.configs.Compaction().Compact {
 		rejected = &RejectedRecord{i, "a compacted topic accepts only records with a key"}
@@ -69,10 +79,10 @@ func (n *Node) produce(p *partition, code Code, r ProduceRequest, done func(Prod
 		done(a)
 		return
 	}
-	timeout := orDefault(r.Timeout, n.cfg.ProduceTimeout)
+	timeout := orDefault(r.Timeout, p.node.cfg.ProduceTimeout)
 	p.tellTimeBefore(&header)
 	if !header.Transactional() {
-		p.produce(r.Batch, header, corrected, timeout, answer)
+		p.appendBatch(r.Batch, header, corrected, timeout, answer)
 	} else if code := p.refuseTransaction(&r, &header); code != None {
 		answer(code, false, -1)
 	} else if permit, ready := p.permitFor(&r, &header, done); ready {
@@ -105,7 +115,8 @@ func rejection(err error) Code {
 // records. If `corrected` is true, the timestamps in the header of the batch itself are wrong. They
 // must be replaced by the returned ones before the batch is replicated, because every replica
 // relies on them.
-func (n *Node) checkBatch(r *ProduceRequest, p *partition) (h record.Header, corrected bool, code Code) {
+func (p *partition) checkBatch(r *ProduceRequest) (h record.Header, corrected bool, code Code) {
+	n := p.node
 	opened := &r.Opened
 	if !opened.Of(r.Batch) {
 		*opened = n.opener.Open(r.Batch, n.cfg.MaxBatchBytes)

@@ -56,7 +56,7 @@ func (r replicated) end(t *env.Task) error {
 	p.replica.Retire()
 	p.coordinate() // ends the coordinator of consumer groups, if there is one
 	p.failFetches(UnknownTopicOrPartition)
-	p.failWaitingBatches(NotLeaderOrFollower)
+	p.admission.RefuseWaiting(replica.ErrNotLeader)
 	n.ship.Cancel(p.spec.Group)
 	if p.replacement.request != nil {
 		p.replacement.request.wake()
@@ -164,7 +164,9 @@ func (r replicated) fits(batchBytes int) Code {
 	return None
 }
 
-func (r replicated) produce(batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced) {
+func (r replicated) appendBatch(
+	batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced,
+) {
 	p, n := r.p, r.p.node
 	p.raiseBatchLimit(len(batch))
 	command := n.commands.take(len(batch) + 2)

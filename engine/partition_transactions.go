@@ -51,7 +51,7 @@ type permit struct {
 	users   int             // number of proposed batches that carry the permit
 }
 
-// parked is a produce request that waits for a permit, or for room in the produceWindow.
+// parked is a produce request that waits for a permit.
 type parked struct {
 	request  ProduceRequest
 	epoch    int16
@@ -126,8 +126,11 @@ func (p *partition) permitted(producerID int64, one *permit, given producer.Perm
 			continue
 		}
 		w.request.Timeout = max(w.deadline-n.env.Clock.Monotonic(), time.Millisecond)
-		again, code := n.find(w.request.Topic, w.request.Partition)
-		n.produce(again, code, w.request, w.done)
+		if again, code := n.find(w.request.Topic, w.request.Partition); code != None {
+			w.done(n.notProduced(&w.request, code))
+		} else {
+			again.produce(w.request, w.done) // it was admitted before it began to wait
+		}
 	}
 	p.release(producerID, one)
 }
@@ -153,7 +156,7 @@ func permitCode(code transactions.Code) Code {
 	}
 }
 
-// produceInTransaction is like replicated.produce, for a batch of a transaction. `one` may be nil.
+// produceInTransaction is like appendBatch, for a batch of a transaction. `one` may be nil.
 func (p *partition) produceInTransaction(one *permit, batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced) {
 	if one == nil {
 		one = new(permit)

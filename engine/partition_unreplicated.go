@@ -218,7 +218,9 @@ func (u *unreplicated) fits(batchBytes int) Code {
 	return None
 }
 
-func (u *unreplicated) produce(batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced) {
+func (u *unreplicated) appendBatch(
+	batch []byte, header record.Header, corrected bool, timeout time.Duration, answer produced,
+) {
 	n := u.p.node
 	switch err := u.checkLeader(); {
 	case err != nil:

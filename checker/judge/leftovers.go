@@ -21,6 +21,9 @@ var Leftovers = checker.Declare(checker.Oracle{
 // inProgress lists the fields of the engine's structs that are zero or empty unless some work is in progress. Work that
 // may rightly never end, such as the repair of a file that no replica has, is not listed, nor are structs that only maps refer to.
 var inProgress = map[string]string{
+	"admit.Queue":           "cost queued stuck waiting",
+	"admit.Window":          "routes posted turns",
+	"admit.load":            "stuck used",
 	"checkpoints.Store":     "probing",
 	"direct.checkpoint":     "from running waiting",
 	"direct.commit":         "bytes posted running waiting",
@@ -28,7 +31,6 @@ var inProgress = map[string]string{
 	"direct.note":           "armed running",
 	"engine.Guide":          "waits",
 	"engine.Node":           "stops transfers",
-	"engine.admission":      "cost queued stuck waiting",
 	"engine.agreement":      "proposing",
 	"engine.compaction":     "proposing sealing",
 	"engine.fetches":        "reading waiting",
@@ -41,8 +43,6 @@ var inProgress = map[string]string{
 	"engine.peerOutbox":        "bytes",
 	"engine.permits":           "byProducer questions waiting",
 	"engine.placement":         "settling",
-	"engine.produceWindow":     "routes posted turns",
-	"engine.load":              "stuck used",
 	"engine.retention":         "trimming",
 	"engine.scrub":             "looking",
 	"engine.searches":          "waiting",
