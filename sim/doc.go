@@ -2,16 +2,45 @@
 // random numbers, and a trace whose hash shows whether two runs are equal. It does not depend on
 // the engine or on the models of network and disk.
 //
+// # The folders below sim
+//
+// A seed gives a schedule. A world runs the schedule with a guest on its machines, and tools show the result. These
+// folders work for any guest:
+//
+//	schedule   what determines a run: machines, load and faults
+//	world      the machines, what faults do to them, and the phases of a run
+//	eventloop  the event loop of a simulated process
+//	runs       the options and the result of a run
+//	timeline   what happened in a run, in words
+//	known      failures that somebody has already named
+//	tools      sweeps, shrinking, explanations and the commands for them
+//
+// One guest is the engine:
+//
+//	cluster    its nodes, their clients, and the faults that only it has
+//	requests   clients for state machines other than the log
+//	mutants    plants bugs into it, to test the oracles
+//	explore    sweeps and shrinks its runs from code
+//	cli        the command sim, as a library
+//
+// The other guests are users' programs:
+//
+//	programs   builds and runs them, from cluster files, images and Go tests
+//	linux      answers their system calls; "the kernel" always means Linux, simulated or real
+//	protocols  names the messages on their connections
+//	steps      faults that wait for such a message, or for a write
+//
+// Beside sim, netmodel and diskmodel simulate the network and the disks, checker has the oracles, and scenarios draws
+// the engine's schedules.
+//
 // # Reading order
 //
-//	scheduler.go        the clock and the loop
+//	scheduler.go     the clock and the loop
 //	queue.go         the order of events
 //	rand.go, mix.go  random numbers
 //	trace.go         the trace and its hash
 //	tracewriter.go   writes a trace to a file
 //	tracereader.go   reads it
-//
-// Package eventloop builds the event loop of a simulated process on the scheduler.
 //
 // # Promises
 //
