@@ -12,7 +12,7 @@ import (
 
 // TestRareLoadsAndFaultsOfMixed tests rare loads and rare faults of the scenario "mixed". For each of
 // them, it runs the first seed whose schedule has it. The run must pass. If the table names a probe
-// (cluster.Probe), the run must also reach it.
+// (runs.Probe), the run must also reach it.
 func TestRareLoadsAndFaultsOfMixed(t *testing.T) {
 	shorttest.Skip(t)
 	has := func(is func(f *cluster.Fault) bool) func(s *cluster.Schedule) bool {

@@ -46,7 +46,7 @@ func anyNode(s *cluster.Schedule, draw *sim.Rand) []uint64 {
 }
 
 // checkReached returns a check that passes only if each of the named situations occurred in the run
-// (see cluster.Probe), and the cluster recovered at the end. A name such as "a|b" means that one of
+// (see runs.Probe), and the cluster recovered at the end. A name such as "a|b" means that one of
 // the two situations is enough.
 func checkReached(scenario string, names ...string) func(*cluster.Result) []checker.Violation {
 	return func(r *cluster.Result) []checker.Violation {
@@ -57,7 +57,7 @@ func checkReached(scenario string, names ...string) func(*cluster.Result) []chec
 	}
 }
 
-// reached adds a violation for each of the named situations (see cluster.Probe) that did not occur
+// reached adds a violation for each of the named situations (see runs.Probe) that did not occur
 // in the run. A name such as "a|b" means that one of the two situations is enough.
 func (v *verdict) reached(r *cluster.Result, names ...string) {
 	for _, name := range names {
@@ -71,7 +71,7 @@ func (v *verdict) reached(r *cluster.Result, names ...string) {
 	}
 }
 
-// about returns the name and the description of a situation (see cluster.Probe). If the name has
+// about returns the name and the description of a situation (see runs.Probe). If the name has
 // the form "a|b", it stands for two situations, and only the first one is described.
 func about(names string) string {
 	first, _, _ := strings.Cut(names, "|")

@@ -156,9 +156,9 @@ func TestSchedulerDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// BenchmarkKernel measures one event in a queue of a hundred, and one timer
+// BenchmarkScheduler measures one event in a queue of a hundred, and one timer
 // that is armed and stopped.
-func BenchmarkKernel(b *testing.B) {
+func BenchmarkScheduler(b *testing.B) {
 	k := New(1)
 	r := k.Rand("bench", 1)
 	var f func()

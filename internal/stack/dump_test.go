@@ -10,10 +10,10 @@ const (
 	checking = `goroutine 7 [runnable]:
 github.com/anishathalye/porcupine.checkSingle(0x1)
 	/home/me/go/porcupine/checker.go:12 +0x5f
-github.com/lockstep-log/lockstep/sim/explore.simulate({0x1, 0x2})
-	/home/me/lockstep/sim/explore/run.go:80 +0x10
-created by github.com/lockstep-log/lockstep/sim/explore.(*Registry).guarded in goroutine 1
-	/home/me/lockstep/sim/explore/run.go:60 +0x10`
+github.com/lockstep-log/lockstep/sim/tools/sweep.simulate({0x1, 0x2})
+	/home/me/lockstep/sim/tools/sweep/run.go:80 +0x10
+created by github.com/lockstep-log/lockstep/sim/tools/sweep.(*Registry).guarded in goroutine 1
+	/home/me/lockstep/sim/tools/sweep/run.go:60 +0x10`
 
 	applying = `goroutine 7 [sync.Mutex.Lock]:
 internal/sync.runtime_SemacquireMutex(0x7fb54e027408?, 0x0?, 0x27f818729ed8?)
@@ -26,8 +26,8 @@ github.com/lockstep-log/lockstep/engine/replica.(*Replica).applyEntry(0x1)
 	/home/me/lockstep/engine/replica/apply.go:75 +0x5f
 github.com/lockstep-log/lockstep/sim.(*Scheduler).Step(0x1)
 	/home/me/lockstep/sim/scheduler.go:75 +0x5f
-github.com/lockstep-log/lockstep/sim/explore.simulate({0x1, 0x2})
-	/home/me/lockstep/sim/explore/run.go:80 +0x10`
+github.com/lockstep-log/lockstep/sim/tools/sweep.simulate({0x1, 0x2})
+	/home/me/lockstep/sim/tools/sweep/run.go:80 +0x10`
 
 	other = `goroutine 9 [coroutine]:
 iter.Pull[...].func2()
@@ -49,7 +49,7 @@ created by iter.Pull[...] in goroutine 7
 )
 
 func TestInEvent(t *testing.T) {
-	const root = module + "sim/explore.simulate"
+	const root = module + "sim/tools/sweep.simulate"
 	resuming := strings.Replace(applying, "sync.Mutex.Lock", "coroutine", 1)
 	for name, c := range map[string]struct{ dump, want string }{
 		"an event":           {other + "\n\n" + applying, "/home/me/kv/store.go:40  store.(*Store).lock\n/home/me/kv/store.go:44  store.(*Store).Apply"},

@@ -176,15 +176,15 @@ func (f *crashFlags) enumerate(c *cobra.Command, r *explore.Registry, w scenario
 	if result.Operations, err = w.Operations(r.Options); err != nil {
 		return result, commands.BadInputf("crashpoints: %s: %w", w.Name, err)
 	}
-	sweep := &explore.Sweep{
+	search := &explore.Sweep{
 		Registry: r, Scenarios: []string{w.Scenario().Name}, From: 1, To: w.Points(result.Operations),
 		Shard:     shardOf(f.every),
 		Pool:      explore.Pool{Command: explore.SelfCommand, Workers: f.workers, Budget: explore.DefaultBudget()},
 		Artefacts: f.artefacts, Keep: 20,
 	}
 	progress := commands.NewProgress(c.ErrOrStderr(), nil, 0)
-	sweep.Progress = progress.Sweep
-	report, err := sweep.Run(c.Context())
+	search.Progress = progress.Sweep
+	report, err := search.Run(c.Context())
 	progress.End()
 	if err != nil {
 		return result, commands.BadInputf("crashpoints: %w", err)

@@ -52,7 +52,7 @@ func TestMergeWithoutAllShards(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
 	dir := t.TempDir()
-	sweep := func(shard string) {
+	sweepShard := func(shard string) {
 		t.Helper()
 		if r := runProgram(t, "flawed", dir, "sweep", "--seeds", "1..12", "--shard", shard+"/4", "--report", "shard-"+shard+".json"); r.code == cli.BadInput {
 			t.Fatalf("shard %s: %s", shard, r.errors)
@@ -62,7 +62,7 @@ func TestMergeWithoutAllShards(t *testing.T) {
 	if r.code != cli.BadInput || !strings.Contains(r.errors, "none of the 4 shards has a report") {
 		t.Errorf("no reports: code %d: %s", r.code, r.errors)
 	}
-	sweep("1")
+	sweepShard("1")
 	merge := []string{"merge", "shard-*.json", "--shards", "4", "-o", "merged.json", "--markdown", "merged.md"}
 	r = runProgram(t, "flawed", dir, merge...)
 	if r.code != cli.Interrupted || !strings.Contains(r.errors, "3 of 4 parts are not complete, first 1..12 shard=0/4 (3 runs are missing)") || !strings.Contains(r.out, "STOPPED") {
@@ -75,7 +75,7 @@ func TestMergeWithoutAllShards(t *testing.T) {
 	if r.code != cli.Interrupted || !strings.Contains(r.out, "STOPPED") {
 		t.Errorf("report: code %d: %s", r.code, r.out)
 	}
-	sweep("0") // all seeds of shard 0 fail
+	sweepShard("0") // all seeds of shard 0 fail
 	if r = runProgram(t, "flawed", dir, merge...); r.code != cli.Violated || !strings.Contains(r.errors, "2 of 4 parts") {
 		t.Errorf("a failed shard and two missing ones: code %d: %s", r.code, r.errors)
 	}
@@ -85,8 +85,8 @@ func TestMergeWithoutAllShards(t *testing.T) {
 	if err := waiting.Start(); err != nil {
 		t.Fatal(err)
 	}
-	sweep("2")
-	sweep("3")
+	sweepShard("2")
+	sweepShard("3")
 	_ = waiting.Wait() // the exit code is checked below
 	if r = (result{waiting.ProcessState.ExitCode(), out.String(), errs.String()}); r.code != cli.Violated || r.errors != "" || !strings.Contains(r.out, "FAIL seeds=1..12 failed=6 of 12") {
 		t.Errorf("after waiting: code %d: %s%s", r.code, r.out, r.errors)

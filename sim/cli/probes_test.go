@@ -40,7 +40,7 @@ func TestSweepMustReachRequiredProbes(t *testing.T) {
 }
 
 // TestRequiredProbesOfShardsAndAllScenarios checks two shards in which a required rare situation never
-// occurred (cluster.Probe.Required). Each shard passes, because it has too few seeds of the scenario
+// occurred (runs.Probe.Required). Each shard passes, because it has too few seeds of the scenario
 // "mixed", but their merged report fails. Seeds of other scenarios do not count.
 func TestRequiredProbesOfShardsAndAllScenarios(t *testing.T) {
 	shorttest.Skip(t)

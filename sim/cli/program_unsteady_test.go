@@ -13,13 +13,13 @@ import (
 // therefore have the same trace.
 type unsteady struct {
 	cluster.Workload
-	kernel *sim.Scheduler
+	scheduler *sim.Scheduler
 }
 
 func (u *unsteady) Start() {
 	u.Workload.Start()
-	u.kernel.After(time.Second, func() {
-		u.kernel.RecordSum(sim.KindClient, 99<<32, 0, 0, 0, uint64(time.Now().UnixNano()))
+	u.scheduler.After(time.Second, func() {
+		u.scheduler.RecordSum(sim.KindClient, 99<<32, 0, 0, 0, uint64(time.Now().UnixNano()))
 	})
 }
 

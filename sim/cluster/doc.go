@@ -23,7 +23,7 @@
 //	operator*.go            the operators of managed clusters; chooser.go chooses one of replicas that differ
 //	exercise*.go            runs in which an operator tries anything (Schedule.Operator), with phases of their own
 //
-//	schedule.go, names.go   the names by which programs know the types of internal packages
+//	schedule.go             what programs need of packages schedule and runs to write a scenario
 //	guest.go                other programs in place of nodes
 //
 // # Phases

@@ -69,13 +69,13 @@ type Sweep struct {
 // Run runs all seeds. If ctx ends first, the report covers the runs that have ended, and the sweep
 // can be resumed.
 func (s *Sweep) Run(ctx context.Context) (*Report, error) {
-	sweep := sweep.Sweep{
+	forAnyGuest := sweep.Sweep{
 		Registry: cmp.Or(s.Registry, &Registry{}).Tools(), Scenarios: s.Scenarios,
 		From: s.From, To: s.To, Shard: s.Shard,
 		Pool: s.Pool, Time: s.Time, ReportPath: s.ReportPath, SaveEvery: s.SaveEvery, Resume: s.Resume,
 		Artefacts: s.Artefacts, Keep: s.Keep, Audit: s.Audit, MaxFailures: s.MaxFailures, Command: s.Command, Progress: s.Progress,
 	}
-	return sweep.Run(ctx)
+	return forAnyGuest.Run(ctx)
 }
 
 // Shrink searches for the smallest schedule that fails with the same signature as the original

@@ -69,7 +69,7 @@ const (
 	Nodes                    // runs of the engine's nodes
 	Managed                  // those with a managed cluster
 	Programs                 // runs of other programs (see package simtest/programs), also whole ones
-	Whole                    // runs of whole programs, each in a process of its own (see package whole)
+	Whole                    // runs of whole programs, each in a process of its own (see package binaries)
 	NodesOrWhole             // runs of the engine's nodes, and runs of whole programs
 	TestsOrWhole             // runs of package simtest/programs and of whole programs, but not of other guests
 )

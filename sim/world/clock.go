@@ -20,7 +20,7 @@ const EpochNs = 1_704_067_200_000_000_000
 var Epoch = time.Unix(0, EpochNs).UTC()
 
 // longestDrift is the longest timer duration that is corrected for drift. The limit exists because
-// kernelTime multiplies the duration in nanoseconds by a million, and the product must fit into an
+// virtualTime multiplies the duration in nanoseconds by a million, and the product must fit into an
 // int64.
 const longestDrift = int64(time.Hour)
 
@@ -49,9 +49,9 @@ func later(t, d time.Duration) time.Duration {
 	return t + d
 }
 
-// kernelTime returns how much virtual time must pass until the drifting clock
+// virtualTime returns how much virtual time must pass until the drifting clock
 // has advanced by at least d.
-func (c *processClock) kernelTime(d time.Duration) time.Duration {
+func (c *processClock) virtualTime(d time.Duration) time.Duration {
 	ppm := c.Machine.clock.ppm
 	if d <= 0 || ppm == 0 || int64(d) > longestDrift {
 		return d
@@ -74,7 +74,7 @@ type timer struct {
 // faster, armAgain does.
 func (t *timer) arm() {
 	c := (*processClock)(t.process)
-	t.Event = c.w.Scheduler.After(c.kernelTime(t.due-c.Monotonic()), t.fireFunc)
+	t.Event = c.w.Scheduler.After(c.virtualTime(t.due-c.Monotonic()), t.fireFunc)
 	if len(c.armed) == cap(c.armed) {
 		c.armed = slices.DeleteFunc(c.armed, func(o *timer) bool { return !o.Event.Pending() })
 		c.armed = slices.Grow(c.armed, len(c.armed))

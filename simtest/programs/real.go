@@ -51,7 +51,7 @@ func (r *reality) allowsPath(path string) bool {
 }
 
 // loggers are the beginnings of the names of functions that may write to any file. The trace of a run is written by its
-// kernel.
+// scheduler.
 var loggers = []string{
 	"log.", "log/slog.", "testing.(*common)", "testing/internal/", "github.com/lockstep-log/lockstep/sim.(*Scheduler)",
 	"go.uber.org/zap", "github.com/sirupsen/logrus", "github.com/rs/zerolog", "github.com/hashicorp/go-hclog",

@@ -14,8 +14,8 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
-// purePackages lists the packages that must be deterministic. sim/explore and sim/cli are not in
-// the list, because they run worker processes.
+// purePackages lists the packages that must be deterministic. The tools in sim/tools, and the packages that use
+// them, are not in the list, because they run worker processes.
 var purePackages = []string{
 	"./checker/excuse", "./checker/judge/...",
 	"./diskmodel", "./netmodel",

@@ -1,6 +1,6 @@
 // Package binaries is the guest of package world that runs unchanged programs, such as etcd. A driver gives each a real
 // process: package native for Go, and package ptrace for all others. Package linux answers their system calls. Package
-// programs has the rules by which a run is drawn and judged. docs/simulate/whole-programs.md is the manual.
+// rules says how a run is drawn and judged. docs/simulate/whole-programs.md is the manual.
 //
 //	cluster.go   the machines and their programs
 //	run.go       a run, and its machines

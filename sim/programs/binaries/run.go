@@ -126,15 +126,15 @@ const busiest = 5000
 func (c *Cluster) newRun(w *world.World) *run {
 	r := &run{opened: map[string]bool{}, w: w, cache: c.Cache, rules: rules.New(w, c.names(), rules.Settings{}), refused: map[string]bool{}}
 	r.reached = map[string]bool{}
-	for i, rules := range r.rules.Servers {
-		m := &machine{Machine: &c.Servers[i], server: rules.Server, rules: rules}
+	for i, ruled := range r.rules.Servers {
+		m := &machine{Machine: &c.Servers[i], server: ruled.Server, rules: ruled}
 		m.server.Device().SetFileSystem(diskmodel.FileSystem{Journaling: !c.StrictNames, ZeroTails: c.StrictNames, AtomicSectors: c.AtomicSectors})
-		m.host = linux.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases, Group: m.Group}
+		m.host = linux.Host{Name: m.Name, IP: ServerIP(i + 1), Addr: ruled.Addr(), Aliases: m.Aliases, Group: m.Group}
 		r.servers, r.hosts = append(r.servers, m), append(r.hosts, m.host)
 	}
-	for i, rules := range r.rules.Clients {
-		m := &machine{Machine: &c.Clients[i], rules: rules}
-		m.host = linux.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: rules.Addr(), Aliases: m.Aliases, Group: m.Group}
+	for i, ruled := range r.rules.Clients {
+		m := &machine{Machine: &c.Clients[i], rules: ruled}
+		m.host = linux.Host{Name: m.Name, IP: ClientIP(i + 1), Addr: ruled.Addr(), Aliases: m.Aliases, Group: m.Group}
 		r.clients, r.hosts = append(r.clients, m), append(r.hosts, m.host)
 	}
 	w.Guest = r

@@ -11,7 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
-// coverVariable is the environment variable that tells a worker the folder of its whole.Coverage.
+// coverVariable is the environment variable that tells a worker the folder of its binaries.Coverage.
 const coverVariable = "SIM_COVERAGE_FOLDER"
 
 // OpenCovered is like Open, but the programs note which statements they execute. Until release is called, profile

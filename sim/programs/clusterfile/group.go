@@ -40,7 +40,7 @@ type group struct {
 	key, faults *yaml.Node
 }
 
-// program is a whole.Program whose variables are not replaced yet.
+// program is a binaries.Program whose variables are not replaced yet.
 type program struct {
 	Version, Binary string
 	Line            *template // the arguments, if they are one text

@@ -140,7 +140,7 @@ func (r *reader) duration(t *template, s scope, key string, usual time.Duration)
 	return d
 }
 
-// date returns the value for whole.Cluster.Date.
+// date returns the value for binaries.Cluster.Date.
 func (r *reader) date(t *template, s scope) string {
 	if t == nil {
 		return ""

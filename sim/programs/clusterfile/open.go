@@ -33,7 +33,7 @@ func Open(ctx context.Context, path string, log io.Writer) (r *sweep.Registry, r
 	return open(ctx, path, "", log)
 }
 
-// open is Open. Unless coverage is empty, it is the folder of a whole.Coverage.
+// open is Open. Unless coverage is empty, it is the folder of a binaries.Coverage.
 func open(ctx context.Context, path, coverage string, log io.Writer) (r *sweep.Registry, release func(), err error) {
 	f, err := read(path)
 	if err != nil {
@@ -91,7 +91,8 @@ func Inherited() (*sweep.Registry, error) {
 // build builds all programs, and returns the cluster's folder in the cache with a shared lock, and how many binaries
 // have changed. The name of the folder depends only on its contents.
 func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io.Writer) (folder *buildcache.Folder, changed int, err error) {
-	sums, binaries := map[string]string{}, map[string]string{}
+	sums := map[string]string{}
+	paths := map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(f.builds)) { // all processes lock in this order
 		b := f.builds[key]
 		b.cover = cover && b.workload == ""
@@ -109,7 +110,7 @@ func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io
 		if b.traced {
 			fmt.Fprintf(log, "sim: %s uses cgo, so it is built as usual, and runs more slowly, like a program with run\n", b.name)
 		}
-		if binaries[sums[key]] = filepath.Join(locked.Path, binaryName); before != sums[key] {
+		if paths[sums[key]] = filepath.Join(locked.Path, binaryName); before != sums[key] {
 			changed++
 		}
 	}
@@ -135,7 +136,7 @@ func (f *file) build(ctx context.Context, c buildcache.Cache, cover bool, log io
 	if err == nil {
 		err = sweep.WriteBytes(filepath.Join(folder.Path, trialName), text)
 	}
-	for sum, binary := range binaries {
+	for sum, binary := range paths {
 		// The go command replaces a binary by a new file, so the next build does not change this one.
 		if failed := os.Link(binary, filepath.Join(folder.Path, sum)); !errors.Is(failed, fs.ErrExist) {
 			err = errors.Join(err, failed)

@@ -64,7 +64,7 @@ func (r *reader) listOfPorts(n *yaml.Node) (all []template) {
 	return all
 }
 
-// ports returns the value for whole.Machine.Ports.
+// ports returns the value for binaries.Machine.Ports.
 func (r *reader) ports(list []template, s scope) (ports []uint16) {
 	for _, t := range list {
 		text := strings.TrimSpace(r.expand(t, s))

@@ -85,7 +85,7 @@ func (r *reader) trySettings(f *file, entries []entry) (mostServers int) {
 	return mostServers
 }
 
-// apply is whole.Trial.Apply.
+// apply is binaries.Trial.Apply.
 func (f *file) apply(t *binaries.Trial, settings map[string]string) error {
 	r := &reader{path: "the cluster file", used: map[string]bool{}}
 	r.apply(f, t, settings)

@@ -20,7 +20,7 @@ var suiteKeys = []string{"tests", "load", "reset", "always"}
 // ownCommand is the value of tests or load that stands for the command of the image.
 const ownCommand = "entrypoint"
 
-// suite is a whole.Suite whose variables are not replaced yet.
+// suite is a binaries.Suite whose variables are not replaced yet.
 type suite struct {
 	Load   bool     `json:",omitzero"`
 	Reset  *command `json:",omitzero"`

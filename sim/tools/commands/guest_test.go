@@ -109,9 +109,10 @@ func TestToolsWorkForAnyGuest(t *testing.T) {
 		}
 		says(args[0], out.String(), want...)
 	}
-	sweep := []string{"sweep", "--scenario", "crashes", "--seeds", "1..4", "--workers", "1", "--artefacts", dir}
-	run(commands.Passed, append(sweep, "--shard", "1/2", "--report", in("odd.json")), "PASS")
-	run(commands.Violated, append(sweep, "--shard", "0/2", "--report", in("even.json")), "1 cause of 2 failed runs", "got 1 after")
+	fourSeeds := []string{"sweep", "--scenario", "crashes", "--seeds", "1..4", "--workers", "1", "--artefacts", dir}
+	run(commands.Passed, append(fourSeeds, "--shard", "1/2", "--report", in("odd.json")), "PASS")
+	run(commands.Violated, append(fourSeeds, "--shard", "0/2", "--report", in("even.json")),
+		"1 cause of 2 failed runs", "got 1 after")
 	run(commands.Violated, []string{"merge", in("odd.json"), in("even.json"), "--markdown", in("sweep.md"), "--artefacts", dir},
 		"failed=2 of 4", "Probes: 1 reached, 0 rare, 1 never", "the number wraps")
 	run(commands.Violated, []string{"run", "--scenario", "crashes", "--seed", "2"}, "node 1, node 2, node 3", "--seed 2 --scenario crashes")

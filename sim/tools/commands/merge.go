@@ -156,7 +156,7 @@ func (f *mergeFlags) merge(r *sweep.Registry, paths []string) (*sweep.Report, er
 }
 
 // unfinished says how many parts of a merged report are incomplete, and names the first of them. A
-// part is the range of seeds that one of the merged reports covers (explore.Part). If all parts are
+// part is the range of seeds that one of the merged reports covers (sweep.Part). If all parts are
 // complete, the result is "".
 func unfinished(r *sweep.Report) string {
 	var first sweep.Part

@@ -279,18 +279,18 @@ func (f *sweepFlags) sweep(r *sweep.Registry) (*sweep.Sweep, error) {
 	if err != nil {
 		return nil, err
 	}
-	sweep := &sweep.Sweep{
+	s := &sweep.Sweep{
 		Registry: r, Scenarios: names, From: from, To: to, Shard: shard, Time: f.time, Audit: audit, Shrink: shrink,
 		Pool:       sweep.Pool{Command: r.SelfCommand, Workers: f.workers, Budget: sweep.Budget{Wall: f.timeout, MemoryBytes: f.memory << 20}},
 		ReportPath: f.report, SaveEvery: 2 * time.Second,
 		Artefacts: f.artefacts, Keep: f.keep, MaxFailures: f.maxFailures, Demands: f.demands(r),
 	}
 	if f.resume {
-		sweep.Resume, err = readReport(f.report)
+		s.Resume, err = readReport(f.report)
 	} else {
 		err = mayReplace("--report", f.report)
 	}
-	return sweep, err
+	return s, err
 }
 
 // scenarioNames returns the scenarios that --scenario stands for.

@@ -22,7 +22,8 @@ var startDir, _ = os.Getwd()
 // its simulation.
 const reachedVariable = "SIM_REACHED"
 
-// antithesis makes Antithesis's SDK write its assertions. Package programs sees them on their way to the file.
+// antithesis makes Antithesis's SDK write its assertions. Package simtest/programs sees them on their way to
+// the file.
 var antithesis = []string{expected.AntithesisVariable + "=" + os.DevNull, expected.AntithesisFolderVariable + "="}
 
 // Again builds the test once more, so that programs repeat exactly, and makes the call there.

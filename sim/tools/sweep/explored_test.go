@@ -10,7 +10,7 @@ import (
 )
 
 // handMade is a sweep of five runs whose behaviours can be counted by hand. The behaviours a to d are
-// rare situations (cluster.Probe), and e is a crash during an election.
+// rare situations (runs.Probe), and e is a crash during an election.
 //
 //	seed 1: a b
 //	seed 2: a

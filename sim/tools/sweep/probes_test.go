@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cluster/probes"
 )
 
-// reaching returns the outcome of a passed run in which each of these situations (cluster.Probe)
+// reaching returns the outcome of a passed run in which each of these situations (runs.Probe)
 // occurred twice.
 func reaching(seed uint64, names ...string) *Outcome {
 	o := passed(seed)
@@ -34,7 +34,7 @@ func required() []string {
 }
 
 // sweepOf returns a report over seeds 1 to n of a scenario. In the run of seed 1, the rare situations
-// (cluster.Probe) with the names in `some` occurred. In each other run, only the one with the name
+// (runs.Probe) with the names in `some` occurred. In each other run, only the one with the name
 // `first` occurred.
 func sweepOf(n uint64, scenario, first string, some ...string) *Report {
 	r := newReport("build", 1, n, Shard{}, []string{scenario})
