@@ -19,11 +19,11 @@ const planAnew = 10 * time.Second
 // time. It gives GroupTopic or the states more replicas after the cluster has grown. If Config.Rebalance is true, it
 // also spreads partitions evenly.
 func (m *managed) plan(now time.Duration) {
-	if !m.nextPlan.passed(now, planEvery) || m.planning || m.n.cfg.MovesAtOnce == 0 || !m.home.replica.Leading() {
+	if !m.nextPlan.Passed(now, planEvery) || m.planning || m.n.cfg.MovesAtOnce == 0 || !m.home.replica.Leading() {
 		return
 	}
 	s := m.current()
-	if anew := m.nextReplan.passed(now, planAnew) && m.unsettled; s.Version() == m.plannedVersion && !anew {
+	if anew := m.nextReplan.Passed(now, planAnew) && m.unsettled; s.Version() == m.plannedVersion && !anew {
 		return
 	}
 	m.plannedVersion = s.Version()

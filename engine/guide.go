@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/nodeview"
+	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
@@ -27,7 +28,7 @@ type Guide struct {
 	// splitOff has the silent nodes that clients need for some partition. They stay in every list of brokers, because
 	// franz-go forgets a broker that any answer lacks.
 	splitOff    []env.NodeID
-	splitReview due
+	splitReview periodic.Due
 }
 
 // guideEnv is what a Guide needs of its node besides the view.

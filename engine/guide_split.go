@@ -13,7 +13,7 @@ import (
 
 // reviewSplit is called at each tick. It renews the list Guide.splitOff.
 func (g *Guide) reviewSplit(now time.Duration) {
-	if !g.splitReview.passed(now, guessFor) {
+	if !g.splitReview.Passed(now, guessFor) {
 		return
 	}
 	g.splitOff = g.splitOff[:0]

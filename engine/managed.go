@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -44,7 +45,7 @@ type managed struct {
 	leftoverKnown   bool          // findLeftover has filled the list `leftover`
 	leftover        []env.GroupID // groups that have a directory, but are not in the journal
 	emptying        []string      // renamed directories whose files are being removed
-	nextReview      due           // when repeatLost runs next
+	nextReview      periodic.Due  // when repeatLost runs next
 	membersChanged  bool          // a group may have changed its members, so a move may be complete
 
 	questions []*question // questions to the controller that have no answer yet
@@ -63,20 +64,20 @@ type managed struct {
 	leadsUnreported  bool                 // this node has begun to lead a partition; not reported yet
 	unreported       []*partition         // partitions that this node leads and may have to report again
 	reportedNodes    int                  // number of nodes when the last complete report was sent
-	nextReport       due                  // when changes are reported next
-	nextFullReport   due                  // when the next complete report is sent
+	nextReport       periodic.Due         // when changes are reported next
+	nextFullReport   periodic.Due         // when the next complete report is sent
 
 	// These fields are for transferToPreferred, which transfers leadership to the preferred
 	// leaders.
 	misplaced     []*partition // partitions that this node leads although another node is preferred
-	nextPreferred due
+	nextPreferred periodic.Due
 
 	// These fields are for the method `plan`, with which the controller moves partitions.
-	nextPlan       due
-	plannedVersion uint64 // version of the state that the last plan was made from
-	planning       bool   // whether the moves of the last plan are still being committed
-	nextReplan     due    // when to plan again although the state has not changed
-	unsettled      bool   // moves were waiting or under way when the last plan was made
+	nextPlan       periodic.Due
+	plannedVersion uint64       // version of the state that the last plan was made from
+	planning       bool         // whether the moves of the last plan are still being committed
+	nextReplan     periodic.Due // when to plan again although the state has not changed
+	unsettled      bool         // moves were waiting or under way when the last plan was made
 
 	growFrom time.Duration // GroupTopic gets no further replicas before this time
 	// groupsRefused is the text with which the controller has last refused to create GroupTopic.
@@ -176,7 +177,7 @@ func (m *managed) tick(now time.Duration) {
 		// Until its metadata is repaired, the node does not know the names of its partitions, and serves no client.
 		m.n.giveUpLeading(now)
 	}
-	if m.nextReview.passed(now, m.n.cfg.LostEvery) {
+	if m.nextReview.Passed(now, m.n.cfg.LostEvery) {
 		m.repeatLost(now)
 	}
 	m.actOnState()

@@ -66,8 +66,8 @@ func (m *managed) allNodesHost(p *partition) bool {
 // reportLeaders reports the partitions that this node leads. Each partition is reported to the
 // nodes that have no replica of it.
 func (m *managed) reportLeaders(now time.Duration) {
-	all := m.nextFullReport.passed(now, allLeadsEvery) || len(m.nodes) != m.reportedNodes
-	if !m.nextReport.passed(now, leadsEvery) && !all && !m.leadsUnreported {
+	all := m.nextFullReport.Passed(now, allLeadsEvery) || len(m.nodes) != m.reportedNodes
+	if !m.nextReport.Passed(now, leadsEvery) && !all && !m.leadsUnreported {
 		return
 	}
 	m.leadsUnreported = false

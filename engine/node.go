@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/internal/admit"
 	"github.com/lockstep-log/lockstep/engine/internal/crc"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/internal/reads"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
@@ -95,14 +96,14 @@ type Node struct {
 	tick    env.Timer
 	ticked  func() // Node.onTick as a function value, allocated once
 	release journalRelease
-	sweeps  due // when unused files are closed next
-	trims   due // when retention deletes records next
-	unread  due // when unused memory for reads is freed next
+	sweeps  periodic.Due // when unused files are closed next
+	trims   periodic.Due // when retention deletes records next
+	unread  periodic.Due // when unused memory for reads is freed next
 	scrub   scrub
 
 	verifying verifying
 
-	removals due // when the replicas of a static cluster ask next whether they were removed
+	removals periodic.Due // when the replicas of a static cluster ask next whether they were removed
 
 	// These fields are for requests of clients.
 	window      *admit.Window[produceCall]

@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -14,7 +15,7 @@ import (
 // connection is made, when the other node has restarted, when its own disk becomes full or has room again, and when its
 // service changes.
 type announcing struct {
-	next due
+	next periodic.Due
 	told announce.Service // what it says about its service, without what depends on the receiver
 
 	portOpen bool // what Events.KnowsCluster was last told

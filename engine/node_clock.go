@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/clocks"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -20,8 +21,8 @@ type wallTime struct {
 	began  time.Duration // when this node first evaluated the clocks of the other nodes
 	asked  time.Duration // when this node last evaluated the clocks of the other nodes
 	fresh  bool          // no other node has announced its clock since the last evaluation
-	review due           // when this node next compares its own clock with the majority
-	saves  due           // when storeClockIfUsed is called next
+	review periodic.Due  // when this node next compares its own clock with the majority
+	saves  periodic.Due  // when storeClockIfUsed is called next
 	used   usage         // what it found last
 	alone  bool          // at the last review, this clock was over clockLimit away from the majority
 
@@ -244,11 +245,11 @@ func (n *Node) clockIsOff(node env.NodeID) bool {
 // computer, might use this node's own clock.
 func (n *Node) reviewClock(now time.Duration) {
 	w := &n.wallTime
-	if !w.review.passed(now, clockEvery) {
+	if !w.review.Passed(now, clockEvery) {
 		return
 	}
 	w.steps.Confirm(n.clusterTime())
-	if w.saves.passed(now, clocks.SaveEvery) {
+	if w.saves.Passed(now, clocks.SaveEvery) {
 		n.storeClockIfUsed()
 	}
 	own := n.readClocks().Wall

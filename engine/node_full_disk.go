@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -17,9 +18,9 @@ import (
 // room. Reads go on, and so do consumer groups (node_full_disk_reserve.go). Once there is room, everything
 // continues without a restart, because nothing has failed.
 type space struct {
-	out     bool  // the disk was full at the last tick
-	backlog int64 // bytes that the logs had applied, but not written, at the last tick
-	moved   due   // when the node next tries to transfer its leadership
+	out     bool         // the disk was full at the last tick
+	backlog int64        // bytes that the logs had applied, but not written, at the last tick
+	moved   periodic.Due // when the node next tries to transfer its leadership
 
 	yieldUntil time.Duration // until when the journal keeps no additional spares; see Node.lackedRoom
 }
@@ -148,8 +149,8 @@ func (n *Node) reviewSpace() {
 	if !out {
 		return
 	}
-	if s.moved == 0 || s.moved.passed(now, time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick) {
-		s.moved = due(now + time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick)
+	if s.moved == 0 || s.moved.Passed(now, time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick) {
+		s.moved = periodic.Due(now + time.Duration(n.cfg.ElectionTicks)*n.cfg.Tick)
 		n.transferAllLeaders()
 	}
 }

@@ -71,7 +71,7 @@ func (n *Node) peerRestarted(node env.NodeID) {
 	n.announce(node)
 	if n.managed != nil {
 		// The restarted node does not know any leaders, so it gets a full report at the next tick.
-		// The value 1 is a time in the past. 0 would mean that no time is set (see due).
+		// The value 1 is a time in the past. 0 would mean that no time is set (see periodic.Due).
 		n.managed.nextFullReport = 1
 	}
 	for _, p := range n.replicated {

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
@@ -38,7 +39,7 @@ const redialedWithin = 11 * time.Second
 type handing struct {
 	worseSince time.Duration // since when another node has a better standing; 0 if none has
 	next       time.Duration
-	probes     due // when probeLinks next looks at the partitions
+	probes     periodic.Due // when probeLinks next looks at the partitions
 }
 
 // standingOf returns the standing of a node for a partition of a topic, or else for the metadata group. Clients need not

@@ -10,7 +10,7 @@ import (
 func (n *Node) armTick() { n.tick = n.env.Clock.AfterFunc(n.cfg.Tick, n.ticked) }
 
 // onTick does everything that has to be done at regular times. Work that is not necessary at each
-// tick has a field of the type `due`, which says when it must be done next.
+// tick has a field of the type periodic.Due, which says when it must be done next.
 func (n *Node) onTick() {
 	n.armTick()
 	n.tickPartitions()
@@ -25,7 +25,7 @@ func (n *Node) onTick() {
 	n.trackSilence(n.env.Clock.Monotonic())
 	if n.managed != nil {
 		n.managed.tick(n.env.Clock.Monotonic())
-	} else if n.removals.passed(n.env.Clock.Monotonic(), n.cfg.LostEvery) {
+	} else if n.removals.Passed(n.env.Clock.Monotonic(), n.cfg.LostEvery) {
 		n.askWhetherRemoved(n.env.Clock.Monotonic())
 	}
 	n.releaseJournal()
@@ -37,20 +37,20 @@ func (n *Node) onTick() {
 	n.peers.Tick(n.members(), now)
 	n.readiness.Review()
 	n.guide.reviewSplit(now)
-	if n.announcing.next.passed(now, peers.FrequentEvery) {
+	if n.announcing.next.Passed(now, peers.FrequentEvery) {
 		n.announceToAll()
 	}
 	n.probeLinks(now)
 	n.yieldLeadership(now)
 	n.guide.reviewWaits()
 	n.reviewClock(now)
-	if n.sweeps.passed(now, time.Second) {
+	if n.sweeps.Passed(now, time.Second) {
 		n.pool.Sweep(now, sweptSyncs)
 	}
-	if n.unread.passed(now, time.Second) {
+	if n.unread.Passed(now, time.Second) {
 		n.readBuffers.Trim()
 	}
-	if n.trims.passed(now, n.cfg.RetentionEvery) {
+	if n.trims.Passed(now, n.cfg.RetentionEvery) {
 		n.retain()
 		n.compactLogs()
 		n.expireProducers()
@@ -65,21 +65,6 @@ func (n *Node) onTick() {
 // sweptSyncs limits how many unused files with unsynced writes are closed each second, because each
 // of them has to be synced first.
 const sweptSyncs = 10
-
-// due is the next time at which some periodic work must run. Its value is 0 until the first call of
-// the method `passed`.
-type due time.Duration
-
-// passed reports whether the work must run now. If so, `passed` also sets the time at which the
-// work must run next. The first call only sets this time, and returns false.
-func (d *due) passed(now, every time.Duration) bool {
-	if now < time.Duration(*d) {
-		return false
-	}
-	first := *d == 0
-	*d = due(now + every)
-	return !first
-}
 
 // The cost of a tick depends on how many partitions are in use, not on how many the node has. A
 // partition needs no ticks while its replica is quiescent (see package quiet), its log has written

@@ -189,7 +189,7 @@ func (m *managed) noteMisplaced(p *partition) {
 // leader of a partition is the first of its target replicas, so leaders are spread as evenly as the
 // placement intended.
 func (m *managed) transferToPreferred(now time.Duration) {
-	if !m.nextPreferred.passed(now, preferredEvery) {
+	if !m.nextPreferred.Passed(now, preferredEvery) {
 		return
 	}
 	left, all := m.n.cfg.LeadersAtOnce, m.misplaced
