@@ -101,7 +101,7 @@ func (n *Node) maySoonKnow(f announce.Feature) bool {
 
 // maySoonAnnounce reports whether a node has announced nothing, but may do so soon.
 func (n *Node) maySoonAnnounce(id env.NodeID, now time.Duration) bool {
-	since := n.wallTime.began // a node that was never heard of is not awaited for longer than this node runs
+	since := n.clock.Began() // a node that was never heard of is not awaited for longer than this node runs
 	if n.peers.WasHeard(id) {
 		since = n.peers.HeardAt(id)
 	}

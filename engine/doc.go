@@ -48,7 +48,7 @@
 //	Where does a node that is cut off send its Kafka clients?    guide_leaders.go, kafka/cut_off.go
 //	And one on the larger side of a split network?               guide_split.go
 //	Which addresses do Kafka clients get?                        guide_addresses.go
-//	Which clock decides how old a record is?                     node_clock.go
+//	Which clock decides how old a record is?                     package clocks, node_clock.go
 //	What do nodes tell each other about themselves?              node_announce.go, node_settings.go
 //	What if a partition has lost half of its copies?             partition_survivor.go, recovery_plan.go
 //	How does one node go on after a majority is lost?            node_takeover.go, node_salvage.go

@@ -22,9 +22,9 @@ import (
 func (p *partition) newTransactionCoordinator(machine *memstate.Machine[*groups.State], term uint64) *transactions.Coordinator {
 	n := p.node
 	return transactions.New(transactions.Host{
-		Clock: n.env.Clock, Group: p.spec.Group, NowMs: n.wallMs, Mark: n.mark,
+		Clock: n.env.Clock, Group: p.spec.Group, NowMs: n.clock.NowMs, Mark: n.mark,
 		MaxTimeout: n.cfg.MaxTransactionTimeout, Expiry: n.cfg.TransactionalIDExpiry,
-		MaxIDs: n.cfg.MaxTransactionalIDs, EarliestMs: n.expiryMs, FirstEpoch: int16(n.cfg.FirstTransactionEpoch),
+		MaxIDs: n.cfg.MaxTransactionalIDs, EarliestMs: n.clock.ExpiryMs, FirstEpoch: int16(n.cfg.FirstTransactionEpoch),
 		State: func() *transactions.State { return machine.State().Transactions() },
 
 		Takeovers: replica.Takeovers(p.replica.AppliedIndex()),
@@ -212,7 +212,7 @@ func (n *Node) Permit(r PermitRequest, done func(producer.Permit, TransactionCod
 	}
 	c := transactions.Command{
 		Kind: transactions.Verify, ID: r.TransactionalID, Producer: r.Producer, Partitions: []transactions.Partition{r.Partition},
-		NowMs: n.wallMs(), Spare: -1,
+		NowMs: n.clock.NowMs(), Spare: -1,
 	}
 	if r.Add {
 		c.Kind = transactions.Add

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
+	"github.com/lockstep-log/lockstep/engine/clocks"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/admit"
 	"github.com/lockstep-log/lockstep/engine/internal/crc"
@@ -123,7 +124,7 @@ type Node struct {
 	marks       marks
 	announcing  announcing
 	settings    settings
-	wallTime    wallTime
+	clock       *clocks.Cluster
 	space       space
 	handing     handing
 
@@ -169,7 +170,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 		Headroom: func(most int64) int64 { return n.journal.Headroom(most) }, // the journal is opened later
 	})
 	n.settings = newSettings(&n.cfg)
-	n.wallTime.own = wallOffset(e.Clock)
+	n.clock = newClock(n)
 	n.turn.end, n.ticked, n.release.next = n.endTurn, n.onTick, n.onReleased
 	for i := range cfg.Topology.Partitions {
 		p := &n.cfg.Topology.Partitions[i]

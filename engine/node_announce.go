@@ -61,7 +61,7 @@ func (n *Node) announceToAll() {
 
 func (n *Node) announce(to env.NodeID) {
 	note := announce.Note{Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
-	n.tellClock(&note)
+	note.Wall, note.Step = n.clock.Announcement()
 	note.Progress = n.progressFor(to)
 	if n.readiness.State() != readiness.Ended {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
@@ -117,7 +117,7 @@ func (n *Node) presumes(id env.NodeID, f announce.Feature) bool {
 // staysAway reports whether a node has been silent for longer than one that is just starting. The silence of a node
 // that was never heard counts from the start of this one.
 func (n *Node) staysAway(id env.NodeID, now time.Duration) bool {
-	return now-max(n.wallTime.began, n.peers.HeardAt(id)) >= muteAfter
+	return now-max(n.clock.Began(), n.peers.HeardAt(id)) >= muteAfter
 }
 
 // StateVersion returns the newest version of the rules of a user's state machine that all nodes know (see

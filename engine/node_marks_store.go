@@ -192,7 +192,7 @@ func (n *Node) writeMarks(t *env.Task) error {
 	s.counter++
 	stored := storedMarks{
 		counter: s.counter, nodes: n.marks.nodes,
-		identity: s.ids[s.turn], copied: n.marks.origin.copied, clock: n.saveClock(nil),
+		identity: s.ids[s.turn], copied: n.marks.origin.copied, clock: n.clock.Save(nil),
 	}
 	for _, known := range n.marks.nodes {
 		for _, heard := range known.hearsay {

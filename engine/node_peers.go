@@ -1,11 +1,13 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/readiness"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/drops"
@@ -39,6 +41,18 @@ func (n *Node) members() peers.Members {
 		m.Voters = append(m.Voters, m.Nodes...)
 	}
 	return *m
+}
+
+// takesPart reports whether a node has ever registered in the cluster. The nodes with which the
+// cluster starts count even before they register. The configuration may also list nodes that join
+// later, or never.
+func (n *Node) takesPart(node env.NodeID) bool {
+	if n.managed == nil || n.managed.state == nil {
+		return true
+	}
+	known, registered := n.managed.state.Node(node)
+	first := slices.ContainsFunc(n.cfg.Topology.Metadata, func(r ReplicaInfo) bool { return r.Node == node })
+	return first || (registered && known.State != metadata.Joining)
 }
 
 // appendVoters appends the nodes with a vote in the metadata group, if this node's replica of it serves.
@@ -111,7 +125,7 @@ func (n *Node) receiveStatus(from env.NodeID, o *wire.NodeStatus) {
 	if n.readiness.State() == readiness.Learning {
 		n.readiness.Review()
 	}
-	n.wallTime.fresh = false
+	n.clock.PeerAnnounced()
 	if status.DiskFull {
 		for _, p := range n.replicated {
 			p.tellStart(from)

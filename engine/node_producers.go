@@ -47,7 +47,7 @@ func (n *Node) ProducerStatus() ProducerStatus {
 	if !n.Ready() {
 		return s
 	}
-	nowMs := n.expiryMs()
+	nowMs := n.clock.ExpiryMs()
 	for p := range n.hosted() {
 		// A new topic may have the name of a deleted one, so the groups must be equal, too.
 		if known := n.lookUp(p.spec.Topic, p.spec.Partition); known == nil || known.Group != p.spec.Group || !p.serves() {
@@ -66,7 +66,7 @@ func (n *Node) ProducerStatus() ProducerStatus {
 	return s
 }
 
-// producers returns false for a user's state machine. nowMs is the result of expiryMs.
+// producers returns false for a user's state machine. nowMs is from clocks.Cluster.ExpiryMs.
 func (p *partition) producers(nowMs int64) (one PartitionProducers, has bool) {
 	one = PartitionProducers{Topic: p.spec.Topic, Partition: p.spec.Partition, StableOffset: -1}
 	if log, ok := p.log.(producerLog); ok {

@@ -249,7 +249,7 @@ func (n *Node) specOf(g env.GroupID) *Partition {
 }
 
 func (n *Node) serve() {
-	n.resumeClock(n.marks.store.clock)
+	n.clock.Resume(n.marks.store.clock)
 	n.adoptCopyIfAlone()
 	n.renewMarks()
 	n.readiness.Enter(readiness.Learning)

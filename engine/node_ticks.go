@@ -43,7 +43,9 @@ func (n *Node) onTick() {
 	n.probeLinks(now)
 	n.yieldLeadership(now)
 	n.guide.reviewWaits()
-	n.reviewClock(now)
+	if n.clock.Tick(now) {
+		n.giveUpLeading(now)
+	}
 	if n.sweeps.Passed(now, time.Second) {
 		n.pool.Sweep(now, sweptSyncs)
 	}
@@ -56,7 +58,7 @@ func (n *Node) onTick() {
 		n.expireProducers()
 		n.expireOffsets()
 		for _, c := range n.TransactionCoordinators() {
-			c.Expire(n.expiryMs())
+			c.Expire(n.clock.ExpiryMs())
 		}
 		n.cleanStaged()
 	}

@@ -42,7 +42,7 @@ func (n *Node) compactLogs() {
 	if !n.Ready() {
 		return
 	}
-	nowMs := n.expiryMs()
+	nowMs := n.clock.ExpiryMs()
 	for p := range n.hosted() {
 		p.compact(nowMs)
 	}
@@ -84,7 +84,7 @@ func (p *partition) compact(nowMs int64) {
 		p.compaction.proposing = true
 		p.trim(0, p.node.cfg.ProduceTimeout, func(replica.Outcome) { p.compaction.proposing = false })
 	case set.Compact && (log.Planned() || (now >= p.compaction.after && !p.waitsForSnapshot(now))):
-		p.propose(log.NextCompaction(nowMs, p.node.unixMs(p.node.clusterTime().Latest), wal.CompactionSettings{
+		p.propose(log.NextCompaction(nowMs, p.node.clock.UnixMs(p.node.clock.Time().Latest), wal.CompactionSettings{
 			MinDirtyMillionths: set.MinDirtyRatio, DeleteRetentionMs: set.DeleteRetentionMs, MinLagMs: set.MinLagMs,
 			Plain: p.node.EveryNodeKnows(announce.PlainRewrites), Whole: p.node.EveryNodeKnows(announce.WholeCompaction),
 		}), &p.compaction.proposing)
@@ -151,6 +151,6 @@ func (p *partition) compactSoon() {
 
 func (p *partition) continueCompaction() {
 	if !p.ended && p.node.Ready() {
-		p.compact(p.node.expiryMs())
+		p.compact(p.node.clock.ExpiryMs())
 	}
 }

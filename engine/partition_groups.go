@@ -69,7 +69,7 @@ func (p *partition) coordinate() {
 		c.term, c.transactions = term, p.newTransactionCoordinator(machine, term)
 		c.coordinator = groups.New(groups.Host{
 			Clock:   coordinatorClock{p.node.env.Clock, p},
-			Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.wallMs,
+			Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.clock.NowMs,
 			KnowsRetention: func() bool { return p.node.EveryNodeKnows(announce.OffsetRetention) },
 			Session:        cmp.Or(p.node.cfg.ConsumerSession, defaultConsumerSession),
 			Retention:      p.node.cfg.OffsetRetention,
@@ -241,7 +241,7 @@ func (n *Node) expireOffsets() {
 	n.coordinate()
 	for p := range n.hosted() {
 		if p.coordinator != nil && !p.replica.InDoubt() {
-			p.coordinator.Expire(n.expiryMs())
+			p.coordinator.Expire(n.clock.ExpiryMs())
 		}
 	}
 }

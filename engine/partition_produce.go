@@ -124,7 +124,7 @@ func (p *partition) checkBatch(r *ProduceRequest) (h record.Header, corrected bo
 	nowMs, appendTime := int64(0), p.timestamps().AppendTime
 	// The present time is needed only if there are records without a timestamp.
 	if opened.Untimed() {
-		nowMs = n.wallMs()
+		nowMs = n.clock.NowMs()
 	}
 	h, corrected = opened.At(nowMs)
 	if appendTime && (opened.Err == nil || errors.Is(opened.Err, record.ErrTimestamp)) {

@@ -21,11 +21,11 @@ type producerLog interface {
 
 // producerTime returns the cluster's time of day for logs. It is zero while it is not known.
 func (n *Node) producerTime() producer.Time {
-	t := n.clusterTime()
+	t := n.clock.Time()
 	if !t.Known {
 		return producer.Time{}
 	}
-	return producer.Time{EarliestMs: max(n.unixMs(t.Earliest), 0), LatestMs: max(n.unixMs(t.Latest), 0)}
+	return producer.Time{EarliestMs: max(n.clock.UnixMs(t.Earliest), 0), LatestMs: max(n.clock.UnixMs(t.Latest), 0)}
 }
 
 // expireProducers gives the time to the logs that this node leads, if they need it.

@@ -98,7 +98,7 @@ func (n *Node) AbortTransaction(topic string, number int32, producerID int64, ep
 		case i < 0 || all[i].TransactionStart < 0:
 			done(None)
 		default:
-			marker := producer.Marker{ProducerID: producerID, Epoch: epoch, TimeMs: n.wallMs()}
+			marker := producer.Marker{ProducerID: producerID, Epoch: epoch, TimeMs: n.clock.NowMs()}
 			n.Propose(p.spec.Group, markerCommand(p.spec.Groups, marker), groupTimeout, func(r ProposeResponse) {
 				if errors.Is(r.Result.Err, producer.ErrInvalidProducerEpoch) {
 					r.Err = InvalidProducerEpoch

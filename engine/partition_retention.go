@@ -19,7 +19,7 @@ type retention struct {
 // for size or age, retain proposes a command that deletes the oldest records. So all replicas delete
 // the same records.
 func (n *Node) retain() {
-	nowMs := n.expiryMs()
+	nowMs := n.clock.ExpiryMs()
 	for p := range n.hosted() {
 		if p.keeper == nil || p.retention.trimming || !p.leads() {
 			continue

@@ -19,15 +19,15 @@ func (p *partition) timestamps() metadata.Timestamps {
 // Unix epoch.
 func (p *partition) accepts() (earliestMs, latestMs int64) {
 	n, limits := p.node, p.timestamps()
-	t := n.clusterTime()
+	t := n.clock.Time()
 	earliestMs, latestMs = math.MinInt64, math.MaxInt64
 	if limits.BeforeMs >= 0 {
-		earliestMs = n.unixMs(t.Earliest) - limits.BeforeMs
+		earliestMs = n.clock.UnixMs(t.Earliest) - limits.BeforeMs
 	}
 	if limits.AfterMs < 0 && n.cfg.MaxAhead > 0 {
 		limits.AfterMs = n.cfg.MaxAhead.Milliseconds()
 	}
-	if presentMs := n.unixMs(t.Latest); limits.AfterMs >= 0 && limits.AfterMs < math.MaxInt64-presentMs {
+	if presentMs := n.clock.UnixMs(t.Latest); limits.AfterMs >= 0 && limits.AfterMs < math.MaxInt64-presentMs {
 		latestMs = presentMs + limits.AfterMs
 	}
 	return earliestMs, latestMs
@@ -37,10 +37,10 @@ func (p *partition) accepts() (earliestMs, latestMs int64) {
 // although the clocks of the nodes differ a little: it is at least the largest timestamp in the log, unless
 // that is in the future by all clocks.
 func (p *partition) appendMs() int64 {
-	t := p.node.clusterTime()
-	ms := p.node.unixMs(t.Now)
+	t := p.node.clock.Time()
+	ms := p.node.clock.UnixMs(t.Now)
 	if log, ok := p.log.(interface{ NewestMs() int64 }); ok {
-		ms = max(ms, min(log.NewestMs(), p.node.unixMs(t.Latest)))
+		ms = max(ms, min(log.NewestMs(), p.node.clock.UnixMs(t.Latest)))
 	}
 	return ms
 }

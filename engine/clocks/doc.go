@@ -5,7 +5,9 @@
 // used its own wall clock for this, a single node with a wrong clock could refuse every record or
 // delete young ones. So all nodes use the time that the clocks of a majority show.
 //
-// The package only computes. It works with differences instead of times: a reading is the time of
+// A node has one Cluster, which applies the rule (Clocks) and watches the node's own clock (Steps).
+//
+// The package works with differences instead of times: a reading is the time of
 // some node's wall clock minus the time of the computing node's monotonic clock. Such a difference
 // does not change as time passes, so what a node reported about its clock some time ago is still
 // valid.
