@@ -28,7 +28,7 @@
 // # Where to look
 //
 // The first word of a file's name says what the file belongs to: the node, one partition on the
-// node, the node's part in a managed cluster, or the controller of a managed cluster.
+// node, or the node's part in a managed cluster.
 //
 //	What happens in a turn of the event loop?                    node_turn.go, node_ticks.go
 //	What does a start do, and in which order?                    node_recover.go, node_first_start.go
@@ -80,13 +80,14 @@
 //	Why does a move never delete the last good copy?             partition_verify_move.go, partition_verify.go
 //	How does a node know the leaders of partitions elsewhere?    managed_leaders.go
 //	Why does a client of a new topic find its leaders at once?   managed_new_leaders.go, replica/first_election.go
-//	Who changes topics and nodes, and what is refused?           controller_admin.go, controller_remove.go
+//	Who changes topics and nodes, and what is refused?           managed_admin.go, package controller
 //	How does any node pass a command on to the controller?       managed_commands.go
+//	How does a node register, and report to the controller?      managed_reports.go
 //	How does a client make the preferred leader lead?            managed_elections.go
-//	Who moves partitions away from a node that drains?           controller_moves.go
-//	When does the topic of consumer groups get more replicas?    controller_moves.go, metadata/plan_grow.go
-//	What is different if the partitions are a program's states?  controller_states.go
-//	When does a node count as silent, and what happens then?     controller_silence.go
+//	Who moves partitions away from a node that drains?           controller/moves.go
+//	When does the topic of consumer groups get more replicas?    controller/moves.go, metadata/plan_grow.go
+//	What is different if the partitions are a program's states?  controller/own_topics.go
+//	When does a node count as silent, and what happens then?     controller/controller.go
 //	When are transactions enabled? How do markers travel?        managed_transactions.go
 //
 // # Promises

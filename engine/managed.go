@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/controller"
 	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
@@ -24,6 +25,8 @@ type managed struct {
 	state    *metadata.State // the newest state that this node has acted on; nil if there is none yet
 	followed *metadata.State // the state that follow has given to the partitions
 	nodes    []NodeInfo      // the nodes in the fields `state` and `guides`, sorted by id
+
+	controller *controller.Controller
 
 	// leaving lists removed nodes to which this node stays connected, but which it does not show to
 	// clients. They are the nodes that may still have replicas of some groups, and the nodes that
@@ -49,8 +52,6 @@ type managed struct {
 	membersChanged  bool          // a group may have changed its members, so a move may be complete
 
 	questions []*question // questions to the controller that have no answer yet
-	answered  answers     // what this node has answered as the controller
-	creations []uint64    // the tokens of the creations that it has proposed, and perhaps not applied yet
 	barriers  []barrier
 	elections []*election // clients that wait until the preferred leader of a partition leads
 
@@ -72,14 +73,6 @@ type managed struct {
 	misplaced     []*partition // partitions that this node leads although another node is preferred
 	nextPreferred periodic.Due
 
-	// These fields are for the method `plan`, with which the controller moves partitions.
-	nextPlan       periodic.Due
-	plannedVersion uint64       // version of the state that the last plan was made from
-	planning       bool         // whether the moves of the last plan are still being committed
-	nextReplan     periodic.Due // when to plan again although the state has not changed
-	unsettled      bool         // moves were waiting or under way when the last plan was made
-
-	growFrom time.Duration // GroupTopic gets no further replicas before this time
 	// groupsRefused is the text with which the controller has last refused to create GroupTopic.
 	groupsRefused string
 }
@@ -88,6 +81,7 @@ func newManaged(n *Node) *managed {
 	m := &managed{n: n, changed: true, leadersElsewhere: map[env.GroupID]lead{}, leaderless: map[env.GroupID]bool{}}
 	m.nodes = merge(nil, n.cfg.Topology.Nodes...)
 	m.guides = m.nodes
+	m.controller = newController(m)
 	return m
 }
 
@@ -150,7 +144,7 @@ func (m *managed) checkState() {
 		return
 	}
 	was := m.state
-	m.noteShrinking(was, s)
+	m.controller.StateChanged(was, s)
 	m.state, m.changed = s, true
 	m.updateNodes()
 	if was != nil && m.n.Ready() {
@@ -184,7 +178,7 @@ func (m *managed) tick(now time.Duration) {
 	if m.membersChanged && m.state != nil {
 		m.reportMoves()
 	}
-	m.plan(now)
+	m.controller.Tick(now)
 	m.transferToPreferred(now)
 	m.reportLeaders(now)
 	if len(m.questions) > 0 {

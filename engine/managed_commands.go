@@ -35,7 +35,7 @@ func (n *Node) AskController(c metadata.Command, timeout time.Duration, done fun
 		return
 	}
 	create.Token = n.env.Entropy.Uint64() | 1
-	create = m.withFactor(create)
+	create = m.controller.WithFactor(create)
 	n.tasks.Go("create a topic", func(t *env.Task) {
 		for end := n.env.Clock.Monotonic() + nameFreeing; ; t.Sleep(n.env.Clock, n.cfg.Tick) {
 			var r AdminResponse
@@ -53,8 +53,8 @@ func (n *Node) AskController(c metadata.Command, timeout time.Duration, done fun
 
 // passOn sends a command to the controller, which may be this node, and waits for its answer.
 func (m *managed) passOn(c metadata.Command, timeout time.Duration, done func(AdminResponse)) {
-	if bad := m.tooLarge(len(metadata.AppendCommand(nil, c))); bad != nil {
-		done(AdminResponse{Err: Code(bad.Code), Text: bad.Text, Leader: m.home.leader()})
+	if bad := m.controller.CheckSize(len(metadata.AppendCommand(nil, c))); bad != nil {
+		done(m.refused(bad))
 		return
 	}
 	m.ask(c, timeout, func(o *wire.Answer) {
@@ -87,26 +87,9 @@ func (n *Node) Rehearse(c metadata.Command) (*metadata.State, AdminResponse) {
 	if m == nil || !n.Ready() || m.current() == nil {
 		return nil, n.notAdministered()
 	}
-	if create, ok := c.(metadata.CreateTopic); ok {
-		c = m.withSettings(m.withFactor(create))
-	}
-	data := metadata.AppendCommand(nil, m.placed(m.versioned(c)))
-	c, err := metadata.DecodeCommand(data) // refuses a command that other nodes could not decode
+	next, answer, err := m.controller.DryRun(c)
 	if err != nil {
-		return nil, AdminResponse{Err: Code(metadata.InvalidRequest), Text: err.Error(), Leader: m.home.leader()}
-	}
-	s := m.current()
-	bad := m.refuse(c, len(data))
-	if bad == nil {
-		bad = s.RoomForMoves(c)
-	}
-	if bad != nil {
-		return nil, AdminResponse{Err: Code(bad.Code), Text: bad.Text, Leader: m.home.leader()}
-	}
-	next, answer, err := s.Do(s.Version()+1, c)
-	if err != nil {
-		code, text := refusalOf(err)
-		return nil, AdminResponse{Err: code, Text: text, Leader: m.home.leader()}
+		return nil, m.refused(err)
 	}
 	return next, AdminResponse{Answer: answer, Leader: m.home.leader()}
 }

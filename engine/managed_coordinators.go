@@ -51,7 +51,7 @@ func (n *Node) findCoordinator(number int32, timeout time.Duration, done func(en
 // enough nodes (see planGrowth).
 func (m *managed) groupFactor() int32 {
 	now := m.n.env.Clock.Monotonic()
-	nodes := m.current().Capacity(m.firstNodes())
+	nodes := m.current().Capacity(m.controller.FirstNodes())
 	nodes.Draining = nil
 	nodes.Starting = slices.DeleteFunc(nodes.Starting, func(id env.NodeID) bool { return m.n.staysAway(id, now) })
 	return int32(nodes.Factor())

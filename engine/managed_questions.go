@@ -15,7 +15,7 @@ import (
 // this node needs. If it is nil, the node asks for an index of the metadata group's log. Once
 // the node has applied the log up to this index, it knows every change that was acknowledged before
 // the question. A question is sent again until it is answered, so a command may take effect more
-// than once. The type answers limits the harm of that.
+// than once. Controller.Remember limits the harm of that.
 type question struct {
 	id             uint64
 	command        metadata.Command
@@ -156,14 +156,14 @@ func failedAnswer(code Code, text string) *wire.Answer {
 // receiveQuestion handles a request that another node has sent to the controller.
 func (m *managed) receiveQuestion(from env.NodeID, o *wire.Request) {
 	switch {
-	case m.answered.byID[o.ID] != nil:
-		m.n.Send(from, wire.Message{Group: metadataGroup, Control: m.answered.byID[o.ID]})
+	case m.controller.Answered(o.ID) != nil:
+		m.n.Send(from, wire.Message{Group: metadataGroup, Control: m.controller.Answered(o.ID)})
 	case o.ID != 0:
 		command := len(o.Data) > 0
 		m.reply(o.Data, func(answer *wire.Answer) {
 			answer.ID = o.ID
 			if command && answer.Code != wire.NotHere {
-				m.answered.remember(answer)
+				m.controller.Remember(answer)
 			}
 			m.n.Send(from, wire.Message{Group: metadataGroup, Control: answer})
 		})

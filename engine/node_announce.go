@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine/announce"
@@ -118,6 +119,24 @@ func (n *Node) presumes(id env.NodeID, f announce.Feature) bool {
 // that was never heard counts from the start of this one.
 func (n *Node) staysAway(id env.NodeID, now time.Duration) bool {
 	return now-max(n.clock.Began(), n.peers.HeardAt(id)) >= muteAfter
+}
+
+// maySoonKnow reports whether all nodes that lack a feature may announce it soon, because they or this
+// node have just started.
+func (n *Node) maySoonKnow(f announce.Feature) bool {
+	now := n.env.Clock.Monotonic()
+	missing := n.without(f)
+	overdue := func(id env.NodeID) bool { return !n.maySoonAnnounce(id, now) }
+	return len(missing) > 0 && !slices.ContainsFunc(missing, overdue)
+}
+
+// maySoonAnnounce reports whether a node has announced nothing, but may do so soon.
+func (n *Node) maySoonAnnounce(id env.NodeID, now time.Duration) bool {
+	since := n.clock.Began() // a node that was never heard of is not awaited for longer than this node runs
+	if n.peers.WasHeard(id) {
+		since = n.peers.HeardAt(id)
+	}
+	return n.peers.Note(id) == nil && now-since < muteAfter && !n.hasNoClock(id, now)
 }
 
 // StateVersion returns the newest version of the rules of a user's state machine that all nodes know (see

@@ -75,8 +75,9 @@ func (p *partition) wish() replica.Wish {
 		return replica.Wish{}
 	case p == m.home:
 		members := p.replica.Membership()
-		voters, learners := control.Home(m.state, members, m.silent)
-		learners = append(learners, control.LateNodes(m.state, members, m.firstNodes(), m.silent)...)
+		voters, learners := control.Home(m.state, members, m.controller.Silent)
+		late := control.LateNodes(m.state, members, m.controller.FirstNodes(), m.controller.Silent)
+		learners = append(learners, late...)
 		return replica.Wish{Voters: voters, Learners: learners, Lost: p.gone(), Verifier: p}
 	case p.placed == nil || p.topic.Deleting:
 		return replica.Wish{}

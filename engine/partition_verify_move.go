@@ -9,7 +9,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/membership"
-	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -171,44 +170,4 @@ func (p *partition) moveWaits() string {
 		return p.moveCheck.waits
 	}
 	return ""
-}
-
-// refuseUnverified refuses a move to fewer replicas while one of the present ones has an earlier version. As the
-// leader, it would remove the others without verifying anything.
-func (m *managed) refuseUnverified(c metadata.Command) *metadata.Error {
-	if !m.home.replica.Leading() {
-		return nil
-	}
-	s := m.current()
-	for _, p := range shrunkBy(c, s) {
-		for _, node := range p.Holders() {
-			knows, announced := m.n.hasFeature(node, announce.RevisedCommands)
-			if one, _ := s.Node(node); node != m.n.cfg.Node && announced && !knows && one.State != metadata.Gone {
-				return &metadata.Error{Code: metadata.InvalidReplicaAssignment, Text: fmt.Sprintf(
-					"%s cannot get fewer replicas yet, because node %d has an earlier version, which would not "+
-						"verify the copies that stay: upgrade it first, or remove it if it is lost",
-					s.Names([]*metadata.Partition{p}), node)}
-			}
-		}
-	}
-	return nil
-}
-
-// shrunkBy returns the partitions to which a command gives fewer target replicas.
-func shrunkBy(c metadata.Command, s *metadata.State) (shrunk []*metadata.Partition) {
-	switch c := c.(type) {
-	case metadata.Reassign:
-		for _, move := range c.Moves {
-			if p := s.Partition(move.Group); p != nil && len(move.Nodes) < len(p.Wish) {
-				shrunk = append(shrunk, p)
-			}
-		}
-	case metadata.CancelReassign:
-		for _, g := range c.Groups {
-			if p := s.Partition(g); p != nil && p.Moving() && len(p.Before) < len(p.Wish) {
-				shrunk = append(shrunk, p)
-			}
-		}
-	}
-	return shrunk
 }

@@ -25,6 +25,7 @@ var inProgress = map[string]string{
 	"admit.Window":          "routes posted turns",
 	"admit.load":            "stuck used",
 	"checkpoints.Store":     "probing",
+	"controller.planner":    "proposing",
 	"direct.checkpoint":     "from running waiting",
 	"direct.commit":         "bytes posted running waiting",
 	"direct.firstTime":      "bytes held saving",
@@ -37,7 +38,7 @@ var inProgress = map[string]string{
 	"engine.journalRelease": "groups running",
 	"engine.leadReport":     "queued",
 	"engine.managed": "askingForNewest barriers changed elections emptying leaderWaits leadsUnreported " +
-		"leftover membersChanged planning questions unfinished unreported updating",
+		"leftover membersChanged questions unfinished unreported updating",
 	"engine.partition":         "choosing early recovering scrubs tellingTime",
 	"engine.passedOn":          "waiting",
 	"engine.peerOutbox":        "bytes",
