@@ -34,7 +34,8 @@
 //	What does a start do, and in which order?                    node_recover.go, node_first_start.go
 //	What does a clean stop do? Which nodes lead after it?        node_stop.go, node_leave.go
 //	What happens when a write or a sync fails?                   node_disk.go, node_stop.go (fail)
-//	Which messages of other nodes are refused?                   node_receive.go, node_outdated.go, node_marks.go
+//	Which messages of other nodes are refused?                   node_receive.go
+//	How is a restored backup or snapshot recognized?             package rollback, node_rollback.go
 //	How do messages leave, and which are dropped?                node_send.go
 //	Why does the journal not grow for ever?                      node_release_journal.go
 //	What happens when a disk is full?                            node_full_disk.go, node_full_disk_reserve.go, journal/admit.go
@@ -236,7 +237,7 @@
 // If the node crashes before the replica serves, the replica is fenced again, and the next process
 // asks for another id. FormatReplace formats a new disk on which all replicas begin in this way.
 //
-// # Old copies of a data directory
+// # Rollbacks of a data directory
 //
 // A directory that was restored from an old copy has lost votes and entries without any sign of
 // damage. The other nodes can detect that, because they remember the highest incarnation of this
@@ -247,9 +248,9 @@
 //
 // A copy that was made while the node ran, or that was started often enough, has an incarnation that
 // looks right. So each frame also says how far the sender's journal is durable, and the receivers store
-// that. They refuse a new process whose journal has not come so far (node_marks.go), and pass
-// their knowledge on (node_marks_hearsay.go). A directory whose files were copied notices that itself,
-// and waits until enough nodes have accepted it (node_copied.go).
+// that. They refuse a new process whose journal has not come so far, and pass their knowledge on. A
+// directory whose files were copied notices that itself, and waits until enough nodes have accepted it
+// (package rollback).
 //
 // Known gaps:
 //

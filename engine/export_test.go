@@ -6,3 +6,6 @@ var ReportDamage = (*Node).damaged
 
 // GroupPartition returns the partition of GroupTopic that stores a group.
 var GroupPartition = hashedPartition
+
+// Confirmed reports whether other nodes have confirmed that the node's directory was not rolled back.
+func (n *Node) Confirmed() bool { return n.rollback.Confirmed() }

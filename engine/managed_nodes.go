@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
+	"github.com/lockstep-log/lockstep/engine/internal/rollback"
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -51,7 +52,7 @@ func (m *managed) updateNodes() {
 			// A removed node stays reachable as long as a group may need it. A node that was given
 			// up in a takeover (see TakeOver) always stays reachable. If it comes back, it must be
 			// told that it is outdated.
-			case load.Held > 0 || m.inMetadataGroup(one.ID) || one.Incarnation == never:
+			case load.Held > 0 || m.inMetadataGroup(one.ID) || one.Incarnation == rollback.GivenUp:
 				leaving = append(leaving, info)
 			}
 			gone = append(gone, one.ID)

@@ -139,7 +139,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 	if err != nil {
 		return err
 	}
-	if n.outdated {
+	if n.rollback.Detected() {
 		return journal.ErrClosed
 	}
 	if err := m.updateJournal(t, genesis, nil); err != nil {
@@ -151,7 +151,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 	}
 	n.host(fresh...)
 	return n.eachLog(t, len(fresh), func(t *env.Task, i int) error {
-		if !n.Ready() || n.outdated {
+		if !n.Ready() || n.rollback.Detected() {
 			return journal.ErrClosed
 		}
 		return fresh[i].start(t)

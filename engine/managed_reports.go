@@ -30,7 +30,7 @@ func (m *managed) accept(c metadata.Command) {
 	if refused, ok := errors.AsType[*metadata.Error](err); ok && refused.Code == metadata.StaleBrokerEpoch {
 		if r, ok := c.(metadata.RegisterNode); ok {
 			known, _ := s.Node(r.Node)
-			m.n.remind(r.Node, known.Disk, known.Incarnation)
+			m.n.rollback.Remind(r.Node, known.Disk, known.Incarnation)
 		}
 	}
 	if err != nil || next == s {
@@ -55,7 +55,7 @@ func (m *managed) register() {
 	known, announced := m.state.Node(n.cfg.Node)
 	first := homeSpec(&n.cfg.Topology).on(n.cfg.Node) != 0
 	now := metadata.RegisterNode{Node: known.ID, Address: known.Address, Rack: known.Rack, Disk: known.Disk, Incarnation: known.Incarnation}
-	n.reminded(known.Disk, known.Incarnation)
+	n.rollback.CheckIncarnation(known.Disk, known.Incarnation)
 	if !announced && !first || now == me || known.State == metadata.Gone || !m.home.serves() {
 		return
 	}

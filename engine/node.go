@@ -14,6 +14,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/internal/reads"
+	"github.com/lockstep-log/lockstep/engine/internal/rollback"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/membership"
@@ -121,7 +122,7 @@ type Node struct {
 	// the cluster's nodes.
 	peers       *peers.Table
 	memberLists peers.Members // memory for Node.members
-	marks       marks
+	rollback    *rollback.Detector
 	announcing  announcing
 	settings    settings
 	clock       *clocks.Cluster
@@ -132,7 +133,6 @@ type Node struct {
 	guide     *Guide
 	begun     bool          // the node takes part in its cluster, or has done so before
 	founds    bool          // the node was formatted with FormatFirst
-	outdated  bool          // the directory is an old copy, and the node is about to end
 	stopped   bool          // no task, timer or callback of the node runs any more
 	stops     []func(error) // callbacks of Stop; not empty while the node stops
 }
@@ -171,6 +171,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	})
 	n.settings = newSettings(&n.cfg)
 	n.clock = newClock(n)
+	n.rollback = newDetector(n)
 	n.turn.end, n.ticked, n.release.next = n.endTurn, n.onTick, n.onReleased
 	for i := range cfg.Topology.Partitions {
 		p := &n.cfg.Topology.Partitions[i]

@@ -63,7 +63,7 @@ func (n *Node) announceToAll() {
 func (n *Node) announce(to env.NodeID) {
 	note := announce.Note{Features: announce.Known, Settings: n.settings.own, Program: n.cfg.Program}
 	note.Wall, note.Step = n.clock.Announcement()
-	note.Progress = n.progressFor(to)
+	note.Progress = n.rollback.Tell(to)
 	if n.readiness.State() != readiness.Ended {
 		note.Kafka, note.Listeners = n.cfg.KafkaAddress, n.cfg.KafkaListeners
 	}

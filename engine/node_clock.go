@@ -18,7 +18,8 @@ const clockRetryAfter = 10 * time.Second
 func newClock(n *Node) *clocks.Cluster {
 	return clocks.NewCluster(clocks.Env{
 		Clock: n.env.Clock, Tracer: n.env.Tracer, AnnounceEvery: peers.AnnounceEvery,
-		Peers: n.peerClocks, Written: n.written, SaveSoon: n.storeMarksSoon,
+		Peers: n.peerClocks, Written: n.written,
+		SaveSoon: func() { n.rollback.SaveSoon() }, // the detector is made after the clock
 	})
 }
 

@@ -103,7 +103,7 @@ func (n *Node) receiveStatus(from env.NodeID, o *wire.NodeStatus) {
 			return
 		}
 		status.Note = &note
-		n.learnProgress(note.Progress)
+		n.rollback.Hear(note.Progress)
 	}
 	news := n.peers.Announced(from, status, n.members(), n.env.Clock.Monotonic())
 	if news.Settings {
@@ -139,7 +139,7 @@ func (n *Node) PeerUp(peer env.NodeID) {
 	if !n.Ready() {
 		return
 	}
-	n.marks.of(peer).accepts = false // it may have restarted
+	n.rollback.Connected(peer)
 	n.announce(peer)
 	n.peers.Connected(peer)
 	if n.managed != nil {
@@ -153,7 +153,7 @@ func (n *Node) PeerUp(peer env.NodeID) {
 
 // forget removes what is stored about a node that left the cluster.
 func (n *Node) forget(node env.NodeID) {
-	n.marks.forget(node)
+	n.rollback.Forget(node)
 	n.peers.Forget(node)
 	if n.idle != nil {
 		n.idle.Forget(node)

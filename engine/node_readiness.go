@@ -29,7 +29,7 @@ func newReadiness(n *Node, view *nodeview.View) *readiness.Tracker {
 	e := readiness.Env{
 		DiskStall:       n.env.Disk.Stalled,
 		DiskFull:        func() bool { return n.space.out },
-		UnconfirmedCopy: func() bool { return n.marks.origin.copied },
+		UnconfirmedCopy: func() bool { return n.rollback.Quarantined() },
 		Leaderless: func() (nodes [][]env.NodeID) {
 			for _, p := range n.Metadata(nil).Partitions {
 				if p.Leader == 0 {

@@ -20,35 +20,26 @@ func (n *Node) Receive(from env.NodeID, lane env.Lane, b []byte) {
 	if !ok {
 		return
 	}
-	if n.wentBack(&frame) || !n.trusts(&frame) {
-		n.drop(drops.FrameOutdated, from)
-		return
-	}
 	now := n.env.Clock.Monotonic()
-	restarted, ok := n.peers.Frame(from, frame.Disk, frame.Incarnation, now)
+	restarted, ok := n.rollback.Admit(&frame, now)
 	if !ok {
 		n.drop(drops.FrameOutdated, from)
-		if p, _ := n.peers.Process(from); p.Disk == frame.Disk {
-			n.remind(from, p.Disk, p.Incarnation)
-		}
 		return
 	}
-	n.noteMark(&frame)
 	if lane == env.Append {
 		n.peers.CountReceived(from, len(b))
 	}
 	if restarted {
 		n.peerRestarted(from)
 	}
-	if n.suspects(&frame, now) {
+	if !n.rollback.Accept(&frame, now) {
 		n.drop(drops.FrameOutdated, from)
 		return
 	}
-	n.noteAcceptance(&frame)
 	for _, m := range frame.Messages {
 		p := n.byGroup[m.Group]
 		switch {
-		case n.withholds(m):
+		case n.rollback.Withholds(m):
 			n.drop(drops.FrameEarly, from)
 		case m.Control != nil:
 			n.receiveControl(&frame, p, m)
@@ -111,11 +102,7 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 			n.idle.Receive(f.From, f.Disk, f.Incarnation, o)
 		}
 	case *wire.IncarnationReminder:
-		if o.Position != 0 {
-			n.remindedOfMark(o)
-		} else {
-			n.reminded(o.Disk, o.Incarnation)
-		}
+		n.rollback.Receive(o)
 	case *wire.Request:
 		switch {
 		case forController:

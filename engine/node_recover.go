@@ -22,7 +22,7 @@ func (n *Node) recover(t *env.Task) error {
 		return err
 	}
 	j := n.journal
-	n.loadMarks(t)
+	n.rollback.Open(t, j)
 	n.ship = ship.New(n.env, &n.tasks, n.cfg.Ship, shipping{n})
 	j.OnDamage(n.damaged)
 	j.ShareSums(&n.sums)
@@ -249,9 +249,9 @@ func (n *Node) specOf(g env.GroupID) *Partition {
 }
 
 func (n *Node) serve() {
-	n.clock.Resume(n.marks.store.clock)
-	n.adoptCopyIfAlone()
-	n.renewMarks()
+	n.clock.Resume(n.rollback.SavedClock())
+	n.endQuarantineIfAlone()
+	n.rollback.SaveStart()
 	n.readiness.Enter(readiness.Learning)
 	n.peers.Tick(n.members(), n.env.Clock.Monotonic())
 	n.announcing.told = n.ownService()

@@ -107,9 +107,9 @@ func (n *Node) sendFrames(to env.NodeID, lane env.Lane, messages []wire.Message)
 		}
 		frame := wire.Frame{
 			Cluster: n.cfg.Cluster, From: n.cfg.Node, To: to,
-			Incarnation: n.journal.Incarnation(), Disk: n.journal.Disk(), Messages: n.withReminder(to, messages[:count]),
+			Incarnation: n.journal.Incarnation(), Disk: n.journal.Disk(), Messages: messages[:count],
 		}
-		frame.Stamp = n.stamp(to)
+		n.rollback.Prepare(&frame)
 		if lane == env.Append {
 			n.peers.CountSent(to, size, n.env.Clock.Monotonic())
 		}

@@ -90,7 +90,7 @@ func (n *Node) retire() {
 	}
 	n.tellPort()
 	n.tasks.Go("stop", func(t *env.Task) {
-		if err := n.closeMarks(t); err != nil {
+		if err := n.rollback.Close(t); err != nil {
 			n.fail(err) // as after any failed write or sync, the node writes nothing more
 			return
 		}

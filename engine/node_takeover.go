@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/internal/rollback"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
@@ -95,7 +95,7 @@ func (r *Remains) Stands() bool {
 // no harm if they come back. In a managed cluster, the metadata then says that the other nodes are
 // gone. It places each partition of which this node has a usable copy on this node alone. Settings stay
 // as they are, so min.insync.replicas applies again when a partition has enough replicas. If one of
-// the other nodes comes back, it is told that its data is outdated, and stops (node_outdated.go).
+// the other nodes comes back, it is told that its data is outdated, and stops (node_rollback.go).
 // In a static cluster the other nodes can come back, and get fresh replica ids.
 func TakeOver(e env.Env, cfg Config, confirm func(Remains) error, done func(Remains, error)) (stop func()) {
 	return onRemains(e, cfg, func(t *env.Task, n *Node, r *Remains) error {
@@ -374,10 +374,6 @@ func (p *partition) sole(r *Remains, c *LastCopy) replica.Sole {
 	return s
 }
 
-// never is a higher incarnation than any process can have. If it is registered for a node's disk,
-// every process of the node counts as outdated.
-const never = math.MaxUint64
-
 // aloneCommands returns the commands that adapt the cluster's metadata when only this node is left.
 // They remove the other nodes. If this node has a usable copy of a partition, they place the
 // partition on this node alone.
@@ -394,7 +390,9 @@ func (m *managed) aloneCommands(r *Remains) (commands [][]byte) {
 	do(m.skipLostIDs(r))
 	for _, one := range r.Others {
 		if was, _ := s.Node(one.ID); was.Disk != 0 {
-			do(metadata.RegisterNode{Node: one.ID, Address: one.Address, Rack: one.Rack, Disk: was.Disk, Incarnation: never})
+			do(metadata.RegisterNode{
+				Node: one.ID, Address: one.Address, Rack: one.Rack, Disk: was.Disk, Incarnation: rollback.GivenUp,
+			})
 		}
 		do(metadata.RemoveNode{Node: one.ID, Force: true})
 	}

@@ -38,7 +38,7 @@ func (p *partition) outliveRemoved() {
 func (p *partition) outlive(report *replica.Lost) {
 	n := p.node
 	r := p.replica
-	if p.survival.running || p.survival.refusedIn == r.Term() || !p.serves() || p.damaged() || !n.Confirmed() {
+	if p.survival.running || p.survival.refusedIn == r.Term() || !p.serves() || p.damaged() || !n.rollback.Confirmed() {
 		return
 	}
 	if n.managed != nil {

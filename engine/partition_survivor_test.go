@@ -180,7 +180,7 @@ func TestTheSurvivorNeedsNoOldEntryOfItsJournal(t *testing.T) {
 	w.hasRecords("a", "b", "precious", "d")
 }
 
-func TestAnOldCopyOfTheSurvivorDoesNotGoOn(t *testing.T) {
+func TestARolledBackSurvivorDoesNotGoOn(t *testing.T) {
 	w, _ := placedOn(t, 3, nil, 1, 2)
 	survivor := w.nodes[1]
 	witness := w.nodes[2]
@@ -200,7 +200,7 @@ func TestAnOldCopyOfTheSurvivorDoesNotGoOn(t *testing.T) {
 	}
 }
 
-func TestAnOldCopyIsNotConfirmedByTheNewDisk(t *testing.T) {
+func TestARolledBackNodeIsNotConfirmedByTheNewDisk(t *testing.T) {
 	w, _ := placedOn(t, 2, nil, 1, 2)
 	survivor := w.nodes[0]
 	backup := survivor.disk.Backup()

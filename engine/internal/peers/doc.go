@@ -24,8 +24,8 @@
 //	MayServeUnheard                        its frames do not arrive here, but Kafka clients may reach it
 //	MayBeSplitOff                          the same, if no node on this side of the network hears it either
 //
-// How far the journal of each node was seen is not in the table, because that is stored on the disk (node_marks.go in
-// package engine).
+// How far the journal of each node was seen is not in the table, because that is stored on the disk (package
+// rollback).
 //
 // # Promises
 //

@@ -179,7 +179,7 @@ func TestFramesCarryTheHistoryOnlyUntilItIsAccepted(t *testing.T) {
 
 // After its restart, the witness hears a later process of the third node, but never gets that one's history, and has
 // no durable mark of it.
-func TestAnOldCopyIsRecognizedByFramesWithoutAHistory(t *testing.T) {
+func TestARollbackIsRecognizedByFramesWithoutAHistory(t *testing.T) {
 	w, _ := snapshotWorld(t, false)
 	two := w.nodes[1]
 	three := w.nodes[2]

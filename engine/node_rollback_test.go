@@ -82,10 +82,11 @@ func TestANodeFromABackup(t *testing.T) {
 	}
 }
 
-// TestAnOldCopyIsKilledWhileItEnds kills a node on an old copy after each of its disk operations in turn, and starts
-// it again. The only other node that runs lacks a record, and knows the later incarnation only from the metadata.
+// TestARolledBackNodeIsKilledWhileItEnds kills a rolled-back node after each of its disk operations in turn, and
+// starts it again. The only other node that runs lacks a record, and knows the later incarnation only from the
+// metadata.
 // The two must not elect a leader.
-func TestAnOldCopyIsKilledWhileItEnds(t *testing.T) {
+func TestARolledBackNodeIsKilledWhileItEnds(t *testing.T) {
 	shorttest.Skip(t)
 	for n, ended := 1, false; !ended; n++ {
 		w := newManaged(t, 3, nil)
