@@ -28,7 +28,7 @@
 // # Where to look
 //
 // The first word of a file's name says what the file belongs to: the node, one partition on the
-// node, or the node's part in a managed cluster.
+// node, the node's role in a managed cluster, or a part with its own state, such as the forwarder.
 //
 //	What happens in a turn of the event loop?                    node_turn.go, node_ticks.go
 //	What does a start do, and in which order?                    node_recover.go, node_first_start.go
@@ -70,6 +70,7 @@
 //	How is a damaged file repaired?                              partition_repair.go, node_scrub.go
 //	What if a replica lost a vote or an acknowledged entry?      partition_replace.go
 //	When does a follower leave the in-sync set?                  replica/in_sync_set.go, package isr
+//	How does a command of Execute reach the leader?              forwarder.go, node_requests.go
 //	How does a backup get several states of one moment?          partition_hold.go
 //	What if replicas differ?                                     replica/compare.go, partition_difference.go
 //	How does a follower get a snapshot?                          replica/snapshot_install.go, node_ship.go

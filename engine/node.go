@@ -115,8 +115,7 @@ type Node struct {
 	opener      record.Opener // opens the batches of requests without record.Opened
 	searches    searches      // searches by timestamp
 	transfers   []transfer    // requests of clients to transfer leadership that are not answered yet
-	passedOn    passedOn
-	unsent      unsent
+	forwarder   *forwarder
 
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.
@@ -164,6 +163,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	n.peers = newPeers(n)
 	n.disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom, fail: n.fail}
 	n.env.Disk = insistingDisk{n.disk, n}
+	n.forwarder = newForwarder(n.forwarderEnv())
 	n.reads = reads.NewQueue(cfg.FetchBytes)
 	n.window = admit.NewWindow[produceCall](admit.Config{
 		WindowBytes: cfg.ProduceWindowBytes, MaxWaiting: cfg.MaxWaiters, Clock: e.Clock, Ready: n.Ready,

@@ -81,7 +81,7 @@ func (n *Node) trackSilence(now time.Duration) {
 
 // peerRestarted is called when the first frame of another node's process has arrived.
 func (n *Node) peerRestarted(node env.NodeID) {
-	n.giveUpRequests(func(p passed) bool { return p.to == node })
+	n.forwarder.peerLost(node)
 	n.announce(node)
 	if n.managed != nil {
 		// The restarted node does not know any leaders, so it gets a full report at the next tick.
@@ -167,7 +167,7 @@ func (n *Node) PeerDown(peer env.NodeID) {
 	}
 	n.ship.PeerDown(peer)
 	n.peers.Disconnected(peer, n.env.Clock.Monotonic())
-	n.giveUpRequests(func(p passed) bool { return p.to == peer })
+	n.forwarder.peerLost(peer)
 	if n.idle != nil {
 		// This call wakes the quiescent replicas. It must come before Replica.PeerDown, which
 		// expects replicas that are awake.

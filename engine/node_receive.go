@@ -108,7 +108,7 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 		case forController:
 			n.managed.receiveQuestion(f.From, o)
 		case o.ID != 0:
-			n.receiveRequest(f.From, m.Group, o)
+			n.forwarder.receiveRequest(f.From, m.Group, o)
 		case p != nil && m.Group != metadataGroup:
 			p.handToPreferred()
 		}
@@ -116,7 +116,7 @@ func (n *Node) receiveControl(f *wire.Frame, p *partition, m wire.Message) {
 		if forController {
 			n.managed.settleQuestion(o.ID, o)
 		} else {
-			n.receiveAnswer(f.From, m.Group, o)
+			n.forwarder.receiveAnswer(f.From, m.Group, o)
 		}
 	case *wire.NodeHint:
 		if n.managed != nil {

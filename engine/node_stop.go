@@ -82,7 +82,7 @@ func (n *Node) retire() {
 	}
 	n.failTransfers()
 	n.guide.reviewWaits()
-	n.giveUpRequests(func(passed) bool { return true })
+	n.forwarder.stop()
 	if n.managed != nil {
 		n.managed.failQuestions()
 		n.managed.failElections()

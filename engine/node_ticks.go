@@ -20,8 +20,7 @@ func (n *Node) onTick() {
 	n.expireUnreplicated()
 	n.coordinate()
 	n.retryTransfers(n.env.Clock.Monotonic())
-	n.giveUpRequests(func(p passed) bool { return n.isLate(p, n.env.Clock.Monotonic()) })
-	n.unsent.expire(n.env.Clock.Monotonic(), &n.dropped)
+	n.forwarder.tick(n.env.Clock.Monotonic())
 	n.trackSilence(n.env.Clock.Monotonic())
 	if n.managed != nil {
 		n.managed.tick(n.env.Clock.Monotonic())

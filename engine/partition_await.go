@@ -39,23 +39,15 @@ func (n *Node) AwaitIndex(g env.GroupID, index uint64, timeout time.Duration, do
 		p.awaitIndex(index, timeout, done)
 		return
 	}
-	// All calls for the same index share one request, so that they leave room for other requests.
-	for i := range n.passedOn.waiting {
-		if one := &n.passedOn.waiting[i]; one.group == g && one.awaits == index && index != 0 {
-			first := one.done
-			one.done = func(r ProposeResponse) { first(r); done(r) }
-			return
-		}
+	if n.forwarder.joinAwait(g, index, done) {
+		return
 	}
-	if leader := n.peers.Note(n.leaderOf(g)); leader != nil && !leader.Features.Has(announce.Waits) {
+	if leader := n.peers.Note(n.forwarder.leaderOf(g)); leader != nil && !leader.Features.Has(announce.Waits) {
 		n.env.Clock.AfterFunc(awaitStep, func() { n.ReadIndex(g, timeout, done) })
 		return
 	}
-	last := n.passedOn.last
-	n.request(g, wire.AwaitIndex, binary.AppendUvarint(nil, index), timeout, done)
-	if w := n.passedOn.waiting; n.passedOn.last != last && len(w) > 0 {
-		w[len(w)-1].awaits = index
-	}
+	data := binary.AppendUvarint(nil, index)
+	n.forwarder.request(g, wire.Request{Kind: wire.AwaitIndex, Timeout: timeout, Data: data}, done)
 }
 
 // serveAwait serves a request of the kind wire.AwaitIndex. It leaves half of the time for the way back.

@@ -22,12 +22,12 @@ type hold struct {
 // a node runs a program that knows no holds. So the caller has to compare it with the index of the fetched state.
 func (n *Node) Hold(g env.GroupID, timeout time.Duration, done func(ProposeResponse)) {
 	kind := wire.Hold
-	if leader := n.leaderOf(g); leader != n.cfg.Node {
+	if leader := n.forwarder.leaderOf(g); leader != n.cfg.Node {
 		if !n.peers.Knows(leader, announce.Waits) {
 			kind = wire.Command
 		}
 	}
-	n.request(g, kind, nil, timeout, done)
+	n.forwarder.request(g, wire.Request{Kind: kind, Timeout: timeout}, done)
 }
 
 // held reports whether commands have to wait.
