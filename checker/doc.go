@@ -3,9 +3,24 @@
 // (logs). Each check is called an oracle. The same oracles judge simulated runs and recorded live
 // clusters.
 //
+// # Where an oracle goes
+//
+// Every oracle and every excuse is declared in this folder or below it. What an oracle needs to see decides where:
+//
+//	checker       only events, the operations of clients and the final logs; it also judges live clusters
+//	judge         the inside of simulated nodes: their state, disks, messages and clocks
+//	clientside    what simulated Kafka clients know, such as their transactions and administrative requests
+//	userprograms  users' programs: their assertions, their recorded operations and how they exit
+//	models        the models with which these oracles compare a run, such as those of a log and a queue
+//	excuse        what an excuse is, and how its cost is counted
+//
+// A client, the simulated world or a tool reports only what it alone can see, such as a crash, a hang or a malformed
+// answer. It uses the name of an oracle that is declared here.
+//
 // # Files
 //
 //	oracle.go        the records of the oracles, Violation, Verdict and Report
+//	any_run.go       the records of the oracles that guard every simulated run, such as crash and hang
 //	op.go, event.go  the input, with history.go
 //	codec_*.go       the file format of the input, one JSON object a line
 //	topic.go         checks that created topics exist on their nodes and for clients

@@ -82,17 +82,17 @@ func (o *Oracle) Promise() string {
 	return o.About + ", unless " + o.Unless
 }
 
-// declared has the oracles of other packages.
+// declared has the oracles that a Report has no fixed place for.
 var declared []Oracle
 
-// Declare adds an oracle of another package to AllOracles, and returns its name. It is for the
-// declarations of variables, so that the list is complete when the program begins.
+// Declare adds an oracle to AllOracles, and returns its name. It is for the declarations of variables in this package
+// and below it, so that the list is complete when the program begins.
 func Declare(o Oracle) (name string) {
 	declared = append(declared, o)
 	return o.Name
 }
 
-// AllOracles returns the oracles of this package, and then those that other packages have declared, by name.
+// AllOracles returns the result of Oracles, and then the declared oracles, by name.
 func AllOracles() []Oracle {
 	others := slices.SortedFunc(slices.Values(declared), func(a, b Oracle) int { return strings.Compare(a.Name, b.Name) })
 	return append(Oracles(), withExcuses(others)...)

@@ -13,7 +13,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim/cluster/view"
-	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // The oracle crash is declared in package world, which finds panics. Nothing excuses these. This file has its rules for
@@ -22,25 +21,25 @@ import (
 
 var (
 	noRoom = excuse.Declare(excuse.Excuse{
-		Name: "no-room", Oracles: []string{world.OracleCrash},
+		Name: "no-room", Oracles: []string{checker.Crash},
 		When: "a first start, a start with a further fault, a command or the installation of a snapshot fails for " +
 			"lack of room, which the disk has refused",
 		Until: "the process exits",
 	})
 	replicaUnwanted = excuse.Declare(excuse.Excuse{
-		Name: "replica-unwanted", Oracles: []string{world.OracleCrash},
+		Name: "replica-unwanted", Oracles: []string{checker.Crash},
 		When: "a replica is fenced as removed or new, or for files that were deleted from a full disk, and is no voter, was not chosen by an operator, or belongs to a deleted partition", Until: "the node has a voter of the group again",
 	})
 )
 
 // mayFail applies an excuse of the oracle crash.
 func (c *Events) mayFail(e *excuse.Excuse, holds bool) bool {
-	return c.found.Excuses(world.OracleCrash, e, holds)
+	return c.found.Excuses(checker.Crash, e, holds)
 }
 
 // crashed reports a failure that nothing excuses.
 func (c *Events) crashed(what string, err error) {
-	c.found.ViolateWith(world.OracleCrash, fmt.Sprintf("%s, although no fault explains it: %v", what, err), stack.Of(err))
+	c.found.ViolateWith(checker.Crash, fmt.Sprintf("%s, although no fault explains it: %v", what, err), stack.Of(err))
 }
 
 func (c *Events) diskErred(h *view.Host, why cause) bool {
@@ -55,7 +54,7 @@ func (c *Events) lackedRoom(h *view.Host, why cause) bool {
 // oracle gets, such as those of a node on an old copy of its disk.
 func (c *Events) JudgePanic(h *view.Host, e *env.Event) {
 	if e.Cause != nil && isBug(e.Cause) {
-		c.found.ViolateWith(world.OracleCrash, fmt.Sprintf("node %d: %s", h.ID, e.Text), stack.Of(e.Cause))
+		c.found.ViolateWith(checker.Crash, fmt.Sprintf("node %d: %s", h.ID, e.Text), stack.Of(e.Cause))
 	}
 }
 

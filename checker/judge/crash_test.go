@@ -117,7 +117,7 @@ func TestNoFaultExcusesABug(t *testing.T) {
 	for i, fail := range []func(error) step{fences, stopsItself, refusesCommand, cannotInstall, cannotFormat} {
 		crashes := func(err error) bool {
 			report, _ := play((*scene).swapDisks, (*scene).failSync, (*scene).fillDisk, (*scene).giveUp, (*scene).loseVote, damageOf(0), damageOf(1), fail(err))
-			return violates(report, world.OracleCrash)
+			return violates(report, checker.Crash)
 		}
 		if crashes(excused) {
 			t.Errorf("way %d: the faults excuse nothing", i)

@@ -40,5 +40,5 @@
 //
 //	ledger*.go        the records, offsets and epochs of a run in which an operator tries anything
 //
-// The packages below this one are simple models of a log, of consumer groups, and of access rules and quotas.
+// The packages in checker/models are simple models of a log, of consumer groups, and of access rules and quotas.
 package judge

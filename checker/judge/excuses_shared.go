@@ -3,7 +3,6 @@ package judge
 import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/checker/excuse"
-	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 const untilRepaired = "the replica is repaired or replaced"
@@ -11,9 +10,11 @@ const untilRepaired = "the replica is repaired or replaced"
 // These excuses serve the oracles of several files. All others stand beside their oracles.
 var (
 	givenUp = excuse.Declare(excuse.Excuse{
-		Name:    "node-given-up",
-		Oracles: []string{world.OracleCrash, OracleHonestErrors, OracleLogAnswers, OracleLogState, checker.Recency, checker.Membership},
-		When:    "the cluster continues without the node", Until: excuse.EndOfRun,
+		Name: "node-given-up",
+		Oracles: []string{
+			checker.Crash, OracleHonestErrors, OracleLogAnswers, OracleLogState, checker.Recency, checker.Membership,
+		},
+		When: "the cluster continues without the node", Until: excuse.EndOfRun,
 	})
 	continuedAlone = excuse.Declare(excuse.Excuse{
 		Name: "continued-alone",
@@ -26,17 +27,17 @@ var (
 	dataDamaged = excuse.Declare(excuse.Excuse{
 		Name: "data-damaged",
 		Oracles: []string{
-			world.OracleCrash, HonestDamage, OracleHonestErrors, OracleLogState, checker.Compaction, checker.ISRAccuracy,
+			checker.Crash, HonestDamage, OracleHonestErrors, OracleLogState, checker.Compaction, checker.ISRAccuracy,
 			checker.Membership, checker.TopicExists, oracleCheckpointFiles, oracleRehearsal,
 		},
 		When: "a fault has damaged the journal of the node or the files of the replica", Until: untilRepaired,
 	})
 	diskErred = excuse.Declare(excuse.Excuse{
-		Name: "disk-error", Oracles: []string{world.OracleCrash, HonestDamage, OracleHonestErrors},
+		Name: "disk-error", Oracles: []string{checker.Crash, HonestDamage, OracleHonestErrors},
 		When: "the disk has returned an error to the process", Until: "the process exits",
 	})
 	foreignDisk = excuse.Declare(excuse.Excuse{
-		Name: "foreign-disk", Oracles: []string{world.OracleCrash, HonestDamage, OracleHonestErrors, oracleRehearsal},
+		Name: "foreign-disk", Oracles: []string{checker.Crash, HonestDamage, OracleHonestErrors, oracleRehearsal},
 		When: "the machine has the disk of another one", Until: "it has its own disk again",
 	})
 	singleCopy = excuse.Declare(excuse.Excuse{

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/checker/excuse"
 	"github.com/lockstep-log/lockstep/checker/models/accessmodel"
 	"github.com/lockstep-log/lockstep/checker/models/logmodel"
@@ -120,7 +121,7 @@ func (c *Kafka) judgeResponse(p *view.Process, before uint64, response kmsg.Resp
 			for _, a := range t.Partitions {
 				told(t.Topic, a.Partition, a.ErrorCode)
 				if wrong := logmodel.WrongMarkers(a.RecordBatches); wrong != "" {
-					c.found.Violate(clients.OracleKafka, fmt.Sprintf("node %d answers a fetch of %s/%d: %s", p.Host.ID, t.Topic, a.Partition, wrong))
+					c.found.Violate(clientside.OracleKafka, fmt.Sprintf("node %d answers a fetch of %s/%d: %s", p.Host.ID, t.Topic, a.Partition, wrong))
 				}
 			}
 		}

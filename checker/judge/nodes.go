@@ -15,7 +15,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/ship"
 	"github.com/lockstep-log/lockstep/sim/cluster/view"
-	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // Events has the oracles for what single nodes report and store.
@@ -159,7 +158,7 @@ func (c *Events) checkPartitions(h *view.Host) {
 	if p := h.Process; h.Serves() && p.Node != nil && !*c.invalid.of(p) {
 		if err := p.Node.Check(); err != nil {
 			*c.invalid.of(p) = true
-			c.found.Violate(world.OracleCrash, fmt.Sprintf("node %d: %v", h.ID, err))
+			c.found.Violate(checker.Crash, fmt.Sprintf("node %d: %v", h.ID, err))
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
@@ -20,7 +21,7 @@ func TestSweepDetectsNondeterminism(t *testing.T) {
 	if err != nil || r.code != cli.Nondeterministic {
 		t.Fatalf("code %d, %v: %s%s", r.code, err, r.out, r.errors)
 	}
-	if report.Audited != 6 || report.Failed != 6 || len(report.Kinds) != 1 || report.Kinds[0].Oracle != sweep.Nondeterminism {
+	if report.Audited != 6 || report.Failed != 6 || len(report.Kinds) != 1 || report.Kinds[0].Oracle != checker.Nondeterminism {
 		t.Errorf("%d audited, %d failed, kinds %+v", report.Audited, report.Failed, report.Kinds)
 	}
 	if !strings.Contains(r.out, "6 runs repeated, 6 of them with another hash") {

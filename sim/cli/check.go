@@ -50,7 +50,7 @@ func newCheck() *cobra.Command {
 			code := checkCode(h, a)
 			if code == NothingProven {
 				a.Passed = false
-				a.Report.Violations = []checker.Violation{{Oracle: sweep.NothingProven, Message: "no operation succeeded"}}
+				a.Report.Violations = []checker.Violation{{Oracle: checker.NothingProven, Message: "no operation succeeded"}}
 			}
 			if a.Report.Violations == nil {
 				// An empty list is written as [] in JSON, and nil as null.

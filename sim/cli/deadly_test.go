@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster"
@@ -29,10 +30,10 @@ func TestOnlyTheSeedThatKillsItsWorkerFails(t *testing.T) {
 		seed            uint64
 		oracle, message string
 	}{
-		{2, sweep.Crash, "the worker died: panic: somewhere else"},
-		{4, sweep.Hang, "no result after 5s"},
-		{6, sweep.Memory, "the worker used more than its budget of 200 MiB"},
-		{8, sweep.Crash, "the worker died: exit status 0"},
+		{2, checker.Crash, "the worker died: panic: somewhere else"},
+		{4, checker.Hang, "no result after 5s"},
+		{6, checker.Memory, "the worker used more than its budget of 200 MiB"},
+		{8, checker.Crash, "the worker died: exit status 0"},
 	} {
 		f := report.Failures[i]
 		if f.Seed != want.seed || f.Oracle != want.oracle || f.Message != want.message {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/checker/excuse"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/producer"
@@ -23,7 +22,7 @@ var _ clients.Cluster = clientView{}
 
 func (s clientView) Clock() env.Clock { return s.c.world.TrueClock() }
 
-func (s clientView) Excuses() *excuse.Tally { return &s.c.found.Tally }
+func (s clientView) Findings() *runs.Findings { return s.c.found }
 
 func (s clientView) Until(budget time.Duration, cond func() bool) bool {
 	return s.c.world.Until(budget, cond)

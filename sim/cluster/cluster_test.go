@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/env/envtest"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/sim/cluster/clients"
 	"github.com/lockstep-log/lockstep/sim/cluster/probes"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/schedule"
@@ -261,7 +261,7 @@ func TestKafkaClients(t *testing.T) {
 		waited += r.Probes["client/long-poll"]
 		checked := uint64(0)
 		for _, v := range r.Oracles {
-			if v.Oracle == clients.OracleKafka {
+			if v.Oracle == clientside.OracleKafka {
 				checked = v.Checked
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/checker/judge"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster/clients"
@@ -195,11 +196,12 @@ func (c *Cluster) settleTransactions() {
 	short := func(g *view.Group) bool {
 		return (g.Coordinates || g.Part.Topic == clients.TransactionTopic) && !c.Acknowledgeable(g)
 	}
-	if c.transactions.Excused(!logs.TransactionsKept(), slices.ContainsFunc(c.Groups, short)) {
+	lost := !logs.TransactionsKept()
+	if clientside.TransactionsExcused(c.found, c.Schedule, lost, slices.ContainsFunc(c.Groups, short)) {
 		return
 	}
 	c.transactions.Settle(logs.OpenTransaction)
-	c.transactions.Judge(logs.TransactedModels())
+	c.transactions.History.Judge(logs.TransactedModels())
 	c.transactions.JudgeFreshIDs(c.judge.Clocks.Spread())
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/checker/judge"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -100,7 +101,7 @@ func (x *exercise) askCoordinator(
 	response, _ := ask(x, x.sites[at-1], func(n *engine.Node, done func(kmsg.Response)) {
 		r, err := kafka.ReadRequest(new(kmsg.RequestFormatter).AppendRequest(nil, request, 1)[4:])
 		if err != nil {
-			x.found.Violate(clients.OracleKafka, "a node cannot read the operator's request: "+err.Error())
+			x.found.Violate(clientside.OracleKafka, "a node cannot read the operator's request: "+err.Error())
 			return
 		}
 		kafka.NewServer(n).Handle(r, func(a *kafka.Response) { done(a.Body) })

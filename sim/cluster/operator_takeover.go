@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/sim"
@@ -106,7 +107,7 @@ func (h *host) tookOver(p *process, r *engine.Remains, err error) {
 		c.judge.TakenOver(h.Host, c.Groups[one.Group-1], one.Replica, one.Start)
 	}
 	if err != nil {
-		c.found.Violate(world.OracleCrash, fmt.Sprintf("the takeover on node %d failed: %v", h.ID, err))
+		c.found.Violate(checker.Crash, fmt.Sprintf("the takeover on node %d failed: %v", h.ID, err))
 	}
 	c.probes.ReachIf(err == nil, probes.TakenOver)
 	h.machine.Release()

@@ -129,10 +129,11 @@ func TestLivelockEndsTheRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(r.Violations) != 1 || r.Violations[0].Oracle != world.OracleHang {
+		if len(r.Violations) != 1 || r.Violations[0].Oracle != checker.Hang {
 			t.Errorf("delay %v: %v", delay, r.Violations)
 		}
-		if !slices.ContainsFunc(r.Oracles, func(v checker.Verdict) bool { return v.Oracle == world.OracleHang && v.Violations == 1 }) {
+		once := func(v checker.Verdict) bool { return v.Oracle == checker.Hang && v.Violations == 1 }
+		if !slices.ContainsFunc(r.Oracles, once) {
 			t.Errorf("delay %v: the result has no verdict of this oracle", delay)
 		}
 	}

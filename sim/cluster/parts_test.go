@@ -12,7 +12,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/schedule"
-	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // TestResultsListFewViolationsOfAnOracle checks that a result counts all violations, but lists at most
@@ -20,7 +19,9 @@ import (
 func TestResultsListFewViolationsOfAnOracle(t *testing.T) {
 	const each = checker.KeptViolations + 5
 	c := newCluster(Defaults(1), Options{})
-	oracles := []string{checker.ElectionSafety, checker.Convergence, world.OracleCrash, judge.OracleHonestErrors, "a workload's own"}
+	oracles := []string{
+		checker.ElectionSafety, checker.Convergence, checker.Crash, judge.OracleHonestErrors, "a workload's own",
+	}
 	c.found.Count(judge.OracleHonestErrors, 100)
 	for i := range uint64(each) { // the monitor finds these violations, the run itself those below
 		c.judge.Feed(checker.Event{Kind: checker.EventRole, Node: 1, Group: 1, Replica: 101, Role: checker.Leader, Term: 3})

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/kafka"
@@ -149,7 +150,7 @@ func (n watchedNode) answerKafka(
 	l := n.listener()
 	r, err := kafka.ReadRequest(b)
 	if err != nil {
-		p.c.found.Violate(clients.OracleKafka, "a node cannot read a client's request: "+err.Error())
+		p.c.found.Violate(clientside.OracleKafka, "a node cannot read a client's request: "+err.Error())
 		return
 	}
 	name, host, _ := strings.Cut(r.Client, "@")
@@ -160,7 +161,7 @@ func (n watchedNode) answerKafka(
 	judge := p.c.judge.Kafka.Asked(p.Process, r, b)
 	l.server.Handle(r, func(a *kafka.Response) {
 		if a == nil {
-			p.c.found.Violate(clients.OracleKafka, "a node gives no response although the client waits for one")
+			p.c.found.Violate(clientside.OracleKafka, "a node gives no response although the client waits for one")
 			return
 		}
 		a.Finish()

@@ -16,7 +16,6 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/checker/excuse"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	_ "github.com/lockstep-log/lockstep/sim/programs/binaries" // has an oracle and excuses, too
 	"github.com/lockstep-log/lockstep/sim/runs"
 )
 

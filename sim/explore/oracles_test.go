@@ -36,7 +36,7 @@ func TestOraclesAreRecorded(t *testing.T) {
 	reported := regexp.MustCompile(`\.(?:[vV]iolate|ViolateWith|Rule)\((?:(\w+)\.)?("[^"]*"|\w+),`).FindAllStringSubmatch(source.String(), -1)
 	for _, m := range reported {
 		if from, oracle := m[1], m[2]; !named[oracle] && from != "checker" && oracle != "oracle" {
-			t.Errorf("the oracle %s has no record; declare one with checker.Declare, beside its check", oracle)
+			t.Errorf("the oracle %s has no record; declare one with checker.Declare, below checker/", oracle)
 		}
 	}
 	if len(reported) < 20 {

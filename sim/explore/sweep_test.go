@@ -11,7 +11,6 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cluster"
 	"github.com/lockstep-log/lockstep/sim/cluster/probes"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
-	"github.com/lockstep-log/lockstep/sim/world"
 	"github.com/lockstep-log/lockstep/test/simulated"
 )
 
@@ -73,11 +72,5 @@ func TestSweepAndShrinkRunTheEngine(t *testing.T) {
 func TestReferenceWorkloadsAreLookedUp(t *testing.T) {
 	if s, err := fearful.Tools().Lookup("bench-r2"); err != nil || s.Schedule(1).Partitions != 16 {
 		t.Errorf("the reference workload R2: %+v, %v", s, err)
-	}
-}
-
-func TestAHangHasOneName(t *testing.T) {
-	if sweep.Hang != world.OracleHang {
-		t.Errorf("the tools say %q, and the oracle is %q", sweep.Hang, world.OracleHang)
 	}
 }

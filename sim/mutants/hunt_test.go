@@ -2,22 +2,24 @@ package mutants
 
 import (
 	"errors"
-	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestAHuntFindsTheLowestSeed(t *testing.T) {
 	c := &Catch{Oracle: "lost-write", Fired: map[string]int{}}
 	lost := &sweep.Outcome{Violations: []sweep.Violation{{Oracle: "lost-write"}}}
 	c.add(sweep.Job{Seed: 9}, lost)
-	c.add(sweep.Job{Seed: 2}, &sweep.Outcome{Violations: []sweep.Violation{{Oracle: sweep.Crash}}})
+	c.add(sweep.Job{Seed: 2}, &sweep.Outcome{Violations: []sweep.Violation{{Oracle: checker.Crash}}})
 	c.add(sweep.Job{Seed: 8}, lost)
 	c.add(sweep.Job{Seed: 1}, &sweep.Outcome{Passed: true})
-	if !c.Found || c.Seed != 8 || c.Seeds != 4 || c.Fired["lost-write"] != 2 || c.Fired[sweep.Crash] != 1 {
+	if !c.Found || c.Seed != 8 || c.Seeds != 4 || c.Fired["lost-write"] != 2 || c.Fired[checker.Crash] != 1 {
 		t.Errorf("got %+v", c)
 	}
 }

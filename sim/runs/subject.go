@@ -49,6 +49,10 @@ var (
 // subjects has the subject of each oracle that has one. Those of package checker stand here, because that package knows
 // no schedules.
 var subjects = map[string]Subject{
+	checker.Hang:             Unmeasured,
+	checker.Memory:           Unmeasured,
+	checker.NothingProven:    Unmeasured,
+	checker.Nondeterminism:   Unmeasured,
 	checker.Compaction:       Compacting,
 	checker.GroupOwnership:   ConsumerGroups,
 	checker.CommittedOffsets: ConsumerGroups,

@@ -5,20 +5,8 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/checker/excuse"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/sim/runs"
 )
-
-// OracleHang is the oracle for runs that never end, or only after hours of real time. Such a run is in a
-// livelock: its nodes work all the time, for example because they send each other the same message again
-// and again. The simulator ends it.
-const OracleHang = "hang"
-
-var _ = runs.Declare(runs.Unmeasured, checker.Oracle{
-	Name: OracleHang, About: "a run neither stands still nor works without end, and ends within sweep --seed-timeout, if that is given",
-	Meaning: "The nodes worked without end, although the clients did not ask for so much.",
-})
 
 // These constants say how many events a run may need. They are far above what the scenarios need, which
 // is at most 15,000 events in a second of virtual time.
@@ -28,11 +16,6 @@ const (
 	eventsPerRequest       = 1_000  // in addition, for each request of a client
 	surplusPerReplica      = 1_000
 )
-
-var burstOfEvents = excuse.Declare(excuse.Excuse{
-	Name: "burst-of-events", Oracles: []string{OracleHang}, When: "the nodes are busier than time and requests explain only for a while",
-	UpTo: 500_000, Unit: "events", Plus: "1000 for each replica",
-})
 
 // Livelock compares the number of events with the progress of the run.
 type Livelock struct {
@@ -49,7 +32,7 @@ func (l *Livelock) inspect(now sim.Time, replicas int64) string {
 	allowed := (now-l.at)/int64(time.Millisecond)*(eventsPerSecond+eventsPerReplicaSecond*replicas)/1000 + (l.Requests-l.inspected)*eventsPerRequest
 	l.at, l.inspected = now, l.Requests
 	l.surplus = max(l.surplus+sim.InspectEvery-allowed, 0)
-	if l.surplus <= burstOfEvents.Limit(surplusPerReplica*replicas) {
+	if l.surplus <= checker.BurstOfEvents.Limit(surplusPerReplica*replicas) {
 		return ""
 	}
 	return fmt.Sprintf("the nodes work without end: after %v of virtual time there are %d events too many for the %d requests of the clients",
@@ -59,9 +42,9 @@ func (l *Livelock) inspect(now sim.Time, replicas int64) string {
 // inspect is called after every sim.InspectEvery events. It ends the run if it is in a livelock.
 func (w *World) inspect() {
 	if problem := w.Livelock.inspect(w.Now(), w.Load.Size()); problem != "" {
-		w.Found.Rule(OracleHang, problem)
+		w.Found.Rule(checker.Hang, problem)
 		w.hangs = true
-		panic(OracleHang)
+		panic(checker.Hang)
 	}
 }
 

@@ -14,12 +14,6 @@ import (
 	"github.com/lockstep-log/lockstep/sim/timeline"
 )
 
-// OracleCrash is the oracle for programs that panic or stop themselves without a fault that explains it.
-var OracleCrash = checker.Declare(checker.Oracle{
-	Name: "crash", About: "neither the simulator nor a node panics, and no node stops itself or fences a group",
-	Meaning: "A node stopped although nothing was wrong with its machine.",
-})
-
 var (
 	errPanicked = errors.New("it panicked")
 	errEnded    = errors.New("its program has ended")
@@ -143,7 +137,7 @@ func (p *Process) panicked(value any) {
 
 func (p *Process) reportPanic(what string, value any) {
 	name := p.w.Load.Names().Of(p.Machine.Addr())
-	p.w.Found.ViolateWith(OracleCrash, fmt.Sprintf("%s %s: %v", name, what, value), stack.Of(stack.Recovered(value)))
+	p.w.Found.ViolateWith(checker.Crash, fmt.Sprintf("%s %s: %v", name, what, value), stack.Of(stack.Recovered(value)))
 }
 
 // restartLater ends a process that failed and plans the next start.

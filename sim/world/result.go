@@ -53,7 +53,7 @@ func (w *World) Result(report checker.Report) *runs.Result {
 // Report adds what World.Found has to the report of further oracles, which may be empty. It must be called once, at the end.
 func (w *World) Report(others checker.Report) checker.Report {
 	w.Found.Count(checker.Convergence, 1)
-	w.Found.Count(OracleCrash, w.Starts())
+	w.Found.Count(checker.Crash, w.Starts())
 	return w.Found.AddTo(others)
 }
 

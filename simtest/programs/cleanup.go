@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/programs/bubble"
 	"github.com/lockstep-log/lockstep/sim/tools/harness"
-	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // cleanups has the functions of t.Cleanup. They are checks at the end of the run.
@@ -54,7 +54,7 @@ func (w *World) cleanUp() {
 	w.mu.Lock()
 	for _, err := range failures {
 		if errors.Is(err, harness.ErrCleanupWaits) {
-			w.fail(sweep.Hang, err.Error())
+			w.fail(checker.Hang, err.Error())
 		} else {
 			w.fail(harness.Program, err.Error())
 		}

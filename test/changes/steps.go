@@ -19,7 +19,8 @@ type step struct {
 
 // belowPrograms is the code on which the simulation of users' programs rests. The engine is no part of it.
 var belowPrograms = []string{
-	"checker/*.go", "checker/excuse/", "checker/models/", "diskmodel/", "engine/env/*.go", "files/", "netmodel/",
+	"checker/*.go", "checker/excuse/", "checker/models/", "checker/userprograms/",
+	"diskmodel/", "engine/env/*.go", "files/", "netmodel/",
 	"internal/input/", "internal/processes/", "internal/shell/", "internal/shorttest/", "internal/stack/",
 	"internal/version/", "sim/*.go", "sim/eventloop/", "sim/known/", "sim/linux/", "sim/protocols/", "sim/runs/",
 	"sim/schedule/", "sim/steps/", "sim/timeline/", "sim/tools/", "sim/world/", "simtest/expect/", "test/simulated/",
@@ -121,7 +122,7 @@ var steps = []step{
 		own:  []string{"files/", "simtest/expect/", "test/expect/", "go.mod"},
 		code: []string{
 			"simtest/programs/file*.go", "diskmodel/", "simtest/programs/expect.go", "sim/programs/expected/",
-			"sim/tools/sweep/probes.go",
+			"checker/models/linearizable/", "sim/tools/sweep/probes.go",
 		},
 	},
 	{

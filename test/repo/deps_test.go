@@ -25,9 +25,9 @@ const floors = `
 	2: adapter/internal/dropping simtest/workloads/transactions sim/programs/workloads/pack sim/programs/image sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/clocks engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/internal/panics netmodel diskmodel checker internal/input/flags internal/input/waiting adapter/secure engine/internal/admit
 	3: simtest/workloads/kafka simtest/workloads/mysql simtest/workloads/postgres simtest/workloads/redis checker/models/span sim/programs/image/sources checker/models/logmodel sim/schedule sim/timeline engine/wal engine/metadata engine/internal/peers engine/internal/transactions
 	4: engine/internal/nodeview checker/models/delivery checker/models/isolation sim/linux internal/buildinfo engine/ship engine/memstate engine/direct engine/control engine/internal/rollback engine/internal/controller engine/groups sim/runs
-	5: engine/internal/nodeview/viewtest engine/readiness sim/known sim/linux/driver/ptrace sim/linux/driver/native checker/models/accessmodel engine/replica sim/tools/story sim/world
+	5: engine/internal/nodeview/viewtest engine/readiness sim/known sim/linux/driver/ptrace sim/linux/driver/native checker/userprograms checker/models/linearizable checker/models/accessmodel engine/replica sim/tools/story sim/world
 	6: engine sim/steps sim/programs/rules sim/programs/expected sim/tools/page sim/tools/perfetto
-	7: sim/cluster/enginestory sim/tools/sweep engine/client engine/kafka checker/models/groupmodel sim/cluster/view sim/cluster/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
+	7: checker/clientside sim/cluster/enginestory sim/tools/sweep engine/client engine/kafka checker/models/groupmodel sim/cluster/view sim/cluster/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
 	8: checker/judge/rehearsal sim/programs/binaries sim/tools/commands adapter/rpc adapter/kafka sim/cluster/clients
 	9: sim/programs/clusterfile sim/programs/compose sim/tools/harness adapter checker/judge
 	10: simtest/whole simtest/programs internal/embedded sim/cluster

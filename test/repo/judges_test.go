@@ -41,12 +41,12 @@ var onlyRead = map[string]string{
 // copying lists the functions of oracles that make a deep copy of something, and change only this copy.
 var copying = []string{"groupmodel.copyOf"}
 
-// TestJudgesOnlyRead checks that the oracles in checker/judge set no field of what they judge, and call no method
+// TestJudgesOnlyRead checks that the oracles and their models set no field of what they judge, and call no method
 // that could.
 func TestJudgesOnlyRead(t *testing.T) {
 	shorttest.Skip(t)
 	t.Chdir(repository)
-	_, loaded := load(t, nil, "./checker/judge/...")
+	_, loaded := load(t, nil, "./checker/judge/...", "./checker/clientside", "./checker/models/...")
 	if len(loaded) == 0 {
 		t.Fatal("there are no oracles")
 	}

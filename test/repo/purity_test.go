@@ -17,7 +17,7 @@ import (
 // purePackages lists the packages that must be deterministic. The tools in sim/tools, and the packages that use
 // them, are not in the list, because they run worker processes.
 var purePackages = []string{
-	"./checker/excuse", "./checker/judge/...",
+	"./checker/clientside", "./checker/excuse", "./checker/judge/...", "./checker/models/...", "./checker/userprograms",
 	"./diskmodel", "./netmodel",
 	"./engine/...",
 	"./internal/replicated", "./internal/stack",
@@ -29,7 +29,7 @@ var purePackages = []string{
 }
 
 // notPure lists packages that are only for tests, and therefore need not be deterministic.
-var notPure = []string{"engine/env/envtest"}
+var notPure = []string{"checker/models/dice", "engine/env/envtest"}
 
 // loadMode loads the syntax and the types of the checked packages. For imported packages, it loads
 // only export data.
@@ -59,8 +59,8 @@ func TestPurity(t *testing.T) {
 	root, loaded := load(t, nil, purePackages...)
 	// A pattern without packages is an error, because the packages were probably moved.
 	for _, pattern := range purePackages {
-		name := module + strings.TrimPrefix(strings.TrimSuffix(pattern, "/..."), ".")
-		if !slices.ContainsFunc(loaded, func(p *packages.Package) bool { return p.PkgPath == name }) {
+		name := module + strings.TrimPrefix(pattern, ".")
+		if !slices.ContainsFunc(loaded, func(p *packages.Package) bool { return covers(name, p.PkgPath) }) {
 			t.Errorf("%s: no such package", pattern)
 		}
 	}

@@ -7,56 +7,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/checker/excuse"
-	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/sim/runs"
-)
-
-// OracleAdministration is the oracle for administrative requests. Only one client changes the things that
-// it judges, so it knows what each answer must be.
-var OracleAdministration = runs.Declare(runs.Administration, checker.Oracle{
-	Name: "administration", About: "an administrator is told what its acknowledged requests have made of topics, settings, users, access rules and quotas",
-	Meaning: "A request of an administrator was answered wrongly, or its effect was lost.",
-})
-
-var (
-	unansweredChange = excuse.Declare(excuse.Excuse{
-		Name: "change-unanswered", Oracles: []string{OracleAdministration},
-		When: "a request got no final answer, so it may or may not have taken effect", Until: "an answer shows the value",
-	})
-	// lateEffect lasts as long as a message can wait in a node that is paused, or in a link that is clogged.
-	lateEffect = excuse.Declare(excuse.Excuse{
-		Name: "change-late", Oracles: []string{OracleAdministration},
-		When: "a request without an answer takes effect after a later one", For: 30 * time.Second,
-	})
-	oldMetadata = excuse.Declare(excuse.Excuse{
-		Name: "old-metadata", Oracles: []string{OracleAdministration},
-		When: "a node answers from its own metadata, which may be old", Until: "the cluster has recovered from all faults",
-	})
-	versionUnreported = excuse.Declare(excuse.Excuse{
-		Name: "version-unreported", Oracles: []string{OracleAdministration},
-		When:  "a change is refused or not shown, because a node that is down may not have reported that its version knows it",
-		Until: "the cluster has recovered from all faults",
-	})
-	// nodesUnknown covers several of the intervals of two seconds at which nodes tell each other their addresses.
-	nodesUnknown = excuse.Declare(excuse.Excuse{
-		Name: "nodes-unknown", Oracles: []string{OracleAdministration},
-		When: "the cluster has only just recovered, and a node cannot describe all others yet", For: 10 * time.Second,
-	})
-	lastRequests = excuse.Declare(excuse.Excuse{
-		Name: "last-requests", Oracles: []string{OracleAdministration},
-		When: "the requests that end a run are still in progress", For: time.Minute,
-	})
 )
 
 // Administrator is a client that sends all kinds of administrative requests in Kafka's protocol, one after
-// the other. It compares each answer with what its earlier requests have done (see facts).
+// the other. Each answer is compared with what its earlier requests have done (see clientside.Facts).
 type Administrator struct {
 	groupClient
 	versions map[int16][2]int16 // the first and the last version of each request; nil until a node has listed them
-	facts    facts
+	facts    clientside.Facts
 	rules    []kmsg.CreateACLsRequestCreation // the access rules that it creates and deletes
 	topics   []string                         // names of the topics that it has asked for
 	chosen   map[string][][]int32             // the nodes that requests have chosen for each partition; nil if they have not
@@ -91,7 +52,8 @@ func NewAdministrator(c Cluster, number int, perMinute int64) *Administrator {
 	draw := c.Scheduler().Rand("administrator", uint64(number))
 	return &Administrator{
 		groupClient: groupClient{c: c, draw: draw, conn: &kafkaConn{c: c, from: number}},
-		first:       8, facts: facts{}, rules: drawRules(draw), chosen: map[string][][]int32{}, every: time.Minute / time.Duration(perMinute),
+		first:       8, facts: clientside.Facts{}, rules: drawRules(draw),
+		chosen: map[string][][]int32{}, every: time.Minute / time.Duration(perMinute),
 	}
 }
 
@@ -157,7 +119,7 @@ func (a *Administrator) Settle() {
 
 // finishes waits for the requests in progress, and reports whether they have ended in time.
 func (a *Administrator) finishes() bool {
-	ended := a.c.Until(time.Duration(lastRequests.Limit(0)), func() bool { return !a.busy })
+	ended := a.c.Until(time.Duration(clientside.LastRequests.Limit(0)), func() bool { return !a.busy })
 	if !ended {
 		a.object("no node answers an administrator")
 	}
@@ -166,7 +128,7 @@ func (a *Administrator) finishes() bool {
 
 // excuses applies an excuse of the oracle for administrative requests, and returns `holds`.
 func (a *Administrator) excuses(e *excuse.Excuse, holds bool) bool {
-	return a.c.Excuses().Excuses(OracleAdministration, e, holds)
+	return a.c.Findings().Excuses(clientside.OracleAdministration, e, holds)
 }
 
 // send sends a request to any node, in any version from `least` on that the nodes support. It calls done with
@@ -181,54 +143,30 @@ func (a *Administrator) send(request kmsg.Request, least int16, done func(kmsg.R
 }
 
 func (a *Administrator) object(format string, args ...any) {
-	a.c.Violate(OracleAdministration, fmt.Sprintf(format, args...), "")
+	a.c.Findings().Violate(clientside.OracleAdministration, fmt.Sprintf(format, args...))
 }
 
 // outcomeOf judges the error code of a request that changes something. The request may be refused with one of
 // the `allowed` codes.
-func (a *Administrator) outcomeOf(what string, code int16, allowed ...int16) outcome {
-	if a.excuses(unansweredChange, code != 0 && engine.Code(code).Transient()) {
-		return uncertain
-	}
-	if a.c.Judged(OracleAdministration, 1); code == 0 {
-		return carriedOut
-	}
-	if a.conn.user != "" && slices.Contains(denials, code) || slices.Contains(allowed, code) {
-		return refused
-	}
-	a.object("%s: the error code is %d", what, code)
-	return refused
+func (a *Administrator) outcomeOf(what string, code int16, allowed ...int16) clientside.Outcome {
+	denied := a.conn.user != "" && slices.Contains(denials, code)
+	return clientside.JudgeCode(a.c.Findings(), what, code, denied || slices.Contains(allowed, code))
 }
 
-// sees compares a value in an answer with what the administrator knows. If the answer may be old, earlier
+// sees has a value in an answer compared with what the administrator knows. If the answer may be old, earlier
 // values are possible, too.
 func (a *Administrator) sees(name, value string, mayBeOld bool) {
-	f := a.facts.of(name)
-	now := a.c.Scheduler().Now()
-	switch _, known := f.known(); {
-	case f.mayBe(value):
-		if !a.excuses(unansweredChange, !known) {
-			a.c.Judged(OracleAdministration, 1)
-		}
-		if !mayBeOld {
-			f.isNow(value, now)
-		}
-	case a.excuses(oldMetadata, mayBeOld && f.had(value)):
-	default:
-		a.c.Judged(OracleAdministration, 1)
-		a.object("%s is %q, but it was changed to %q", name, value, f.values)
-		f.isNow(value, now)
-	}
+	a.facts.Judge(a.c.Findings(), name, value, mayBeOld, a.c.Scheduler().Now())
 }
 
 // change notes the effect of a request.
-func (a *Administrator) change(name, value string, o outcome) {
-	a.facts.of(name).change(value, o, a.c.Scheduler().Now())
+func (a *Administrator) change(name, value string, o clientside.Outcome) {
+	a.facts.Of(name).Change(value, o, a.c.Scheduler().Now())
 }
 
 // mayLack reports whether a thing may not exist now.
 func (a *Administrator) mayLack(name string) bool {
-	return a.facts.of(name).mayBe("")
+	return a.facts.Of(name).MayBe("")
 }
 
 // learnVersions repeats listVersions until some node has answered it, because all other requests need the versions.

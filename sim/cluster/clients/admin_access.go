@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/internal/input/decimal"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -79,7 +80,7 @@ func (a *Administrator) alterUser(request *kmsg.AlterUserSCRAMCredentialsRequest
 		}
 	}
 	all.add(user, func(answer *kmsg.AlterUserSCRAMCredentialsResponseResult) {
-		o := uncertain
+		o := clientside.Uncertain
 		switch {
 		case answer != nil && answer.ErrorCode == notFound && lacking:
 			return
@@ -92,7 +93,7 @@ func (a *Administrator) alterUser(request *kmsg.AlterUserSCRAMCredentialsRequest
 			o = a.outcomeOfNew("a change of user "+user, answer.ErrorCode)
 		}
 		for i, name := range names {
-			if o == carriedOut && values[i] == "" && !a.facts.of(name).exists() {
+			if o == clientside.CarriedOut && values[i] == "" && !a.facts.Of(name).Exists() {
 				a.object("%s was removed, but it did not exist", name)
 			}
 			a.change(name, values[i], o)
@@ -102,9 +103,9 @@ func (a *Administrator) alterUser(request *kmsg.AlterUserSCRAMCredentialsRequest
 
 // outcomeOfNew is like outcomeOf, for a request for users, access rules, quotas or settings. These may be refused
 // because a node that is down has not reported yet that its version knows them.
-func (a *Administrator) outcomeOfNew(what string, code int16, allowed ...int16) outcome {
-	if a.excuses(versionUnreported, a.settled == 0 && (code == policyViolation || code == invalidConfig)) {
-		return refused
+func (a *Administrator) outcomeOfNew(what string, code int16, allowed ...int16) clientside.Outcome {
+	if a.excuses(clientside.VersionUnreported, a.settled == 0 && (code == policyViolation || code == invalidConfig)) {
+		return clientside.Refused
 	}
 	return a.outcomeOf(what, code, allowed...)
 }
@@ -124,7 +125,7 @@ func (a *Administrator) describeUsers(next func()) {
 	a.send(request, 0, func(r kmsg.Response) {
 		defer next()
 		answer, ok := r.(*kmsg.DescribeUserSCRAMCredentialsResponse)
-		if !ok || a.outcomeOf("a request for users", answer.ErrorCode) != carriedOut {
+		if !ok || a.outcomeOf("a request for users", answer.ErrorCode) != clientside.CarriedOut {
 			return
 		}
 		seen := map[string]string{}
@@ -218,7 +219,8 @@ func (a *Administrator) createRules(next func()) {
 			ok = false
 		}
 		for i := range request.Creations {
-			name, o := ruleText(&request.Creations[i]), uncertain
+			name := ruleText(&request.Creations[i])
+			o := clientside.Uncertain
 			if i == wrong {
 				if ok {
 					a.mustFail("the creation of "+name, answer.Results[i].ErrorCode, invalidRequest)
@@ -258,7 +260,7 @@ func (a *Administrator) deleteRules(next func()) {
 			a.garbled(request, "it has %d results for %d filters", len(answer.Results), len(request.Filters))
 			ok = false
 		}
-		effects := map[string]outcome{}
+		effects := map[string]clientside.Outcome{}
 		for i := range request.Filters {
 			if ok {
 				a.judgeDeletion(&request.Filters[i], &answer.Results[i], effects)
@@ -266,7 +268,7 @@ func (a *Administrator) deleteRules(next func()) {
 			}
 			for k := range a.rules {
 				if selects(&request.Filters[i], &a.rules[k]) {
-					effects[ruleText(&a.rules[k])] = uncertain
+					effects[ruleText(&a.rules[k])] = clientside.Uncertain
 				}
 			}
 		}
@@ -286,7 +288,9 @@ func selects(f *kmsg.DeleteACLsRequestFilter, r *kmsg.CreateACLsRequestCreation)
 }
 
 // judgeDeletion judges the answer for one filter, and notes what becomes of the rules that it selects.
-func (a *Administrator) judgeDeletion(f *kmsg.DeleteACLsRequestFilter, result *kmsg.DeleteACLsResponseResult, effects map[string]outcome) {
+func (a *Administrator) judgeDeletion(
+	f *kmsg.DeleteACLsRequestFilter, result *kmsg.DeleteACLsResponseResult, effects map[string]clientside.Outcome,
+) {
 	if f.Operation == 0 {
 		a.mustFail("a filter without an operation", result.ErrorCode, invalidRequest)
 		return
@@ -303,7 +307,7 @@ func (a *Administrator) judgeDeletion(f *kmsg.DeleteACLsRequestFilter, result *k
 		name := ruleText(&a.rules[i])
 		switch {
 		case selects(f, &a.rules[i]):
-			if o == carriedOut {
+			if o == clientside.CarriedOut {
 				a.sees(name, map[bool]string{true: exists}[deleted[name]], false) // the answer shows what existed before
 			}
 			effects[name] = o
@@ -323,7 +327,7 @@ func (a *Administrator) describeRules(next func()) {
 	a.send(request, 1, func(r kmsg.Response) {
 		defer next()
 		answer, ok := r.(*kmsg.DescribeACLsResponse)
-		if !ok || a.outcomeOf("a request for access rules", answer.ErrorCode) != carriedOut {
+		if !ok || a.outcomeOf("a request for access rules", answer.ErrorCode) != clientside.CarriedOut {
 			return
 		}
 		seen := map[string]string{}
@@ -411,7 +415,7 @@ func (a *Administrator) alterQuotas(next func()) {
 		entity := adminQuotas[at]
 		ops, values := a.quotaChanges(entity)
 		add(entity, ops, func(answer *kmsg.AlterClientQuotasResponseEntry) {
-			o := uncertain
+			o := clientside.Uncertain
 			if answer != nil {
 				o = a.outcomeOfNew("a change of the quotas of "+entityName(entity), answer.ErrorCode)
 			}
@@ -458,7 +462,7 @@ func (a *Administrator) describeQuotas(next func()) {
 	a.send(request, 0, func(r kmsg.Response) {
 		defer next()
 		answer, ok := r.(*kmsg.DescribeClientQuotasResponse)
-		if !ok || a.outcomeOf("a request for quotas", answer.ErrorCode) != carriedOut {
+		if !ok || a.outcomeOf("a request for quotas", answer.ErrorCode) != clientside.CarriedOut {
 			return
 		}
 		seen := map[string]string{}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/checker/clientside"
 )
 
 // movePartition moves the replicas of a partition to other nodes, or cancels its move. The administrator does not
@@ -29,7 +31,7 @@ func (a *Administrator) movePartition(next func()) {
 	a.send(request, 0, func(r kmsg.Response) {
 		defer next()
 		answer, ok := r.(*kmsg.AlterPartitionAssignmentsResponse)
-		if !ok || !a.has(topic) || a.outcomeOf("a move", answer.ErrorCode) != carriedOut {
+		if !ok || !a.has(topic) || a.outcomeOf("a move", answer.ErrorCode) != clientside.CarriedOut {
 			return
 		}
 		if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
@@ -54,7 +56,7 @@ func (a *Administrator) listMoves(next func()) {
 	a.send(request, 0, func(r kmsg.Response) {
 		defer next()
 		answer, ok := r.(*kmsg.ListPartitionReassignmentsResponse)
-		if !ok || a.outcomeOf("a request for moves", answer.ErrorCode) != carriedOut {
+		if !ok || a.outcomeOf("a request for moves", answer.ErrorCode) != clientside.CarriedOut {
 			return
 		}
 		for _, t := range answer.Topics {
@@ -93,7 +95,7 @@ func (a *Administrator) electLeaders(next func()) {
 	a.send(request, 0, func(r kmsg.Response) {
 		defer next()
 		answer, ok := r.(*kmsg.ElectLeadersResponse)
-		if !ok || a.outcomeOf("elections", answer.ErrorCode) != carriedOut {
+		if !ok || a.outcomeOf("elections", answer.ErrorCode) != clientside.CarriedOut {
 			return
 		}
 		for _, t := range answer.Topics {
@@ -112,7 +114,7 @@ func (a *Administrator) describeCluster(next func()) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	a.send(request, 0, func(r kmsg.Response) {
 		answer, ok := r.(*kmsg.DescribeClusterResponse)
-		if !ok || a.outcomeOf("a description of the cluster", answer.ErrorCode) != carriedOut {
+		if !ok || a.outcomeOf("a description of the cluster", answer.ErrorCode) != clientside.CarriedOut {
 			next()
 			return
 		}
@@ -128,7 +130,8 @@ func (a *Administrator) describeCluster(next func()) {
 			seen[b.NodeID] = true
 		}
 		incomplete := a.settled != 0 && (!seen[answer.ControllerID] || len(seen) != len(a.c.Nodes()))
-		if incomplete && a.c.Excuses().Allows(OracleAdministration, nodesUnknown, a.c.Scheduler().Now()-a.settled, 0) {
+		since := a.c.Scheduler().Now() - a.settled
+		if incomplete && a.c.Findings().Allows(clientside.OracleAdministration, clientside.NodesUnknown, since, 0) {
 			a.c.Scheduler().After(time.Second, func() { a.describeCluster(next) })
 			return
 		}
@@ -146,7 +149,7 @@ func (a *Administrator) describeLogDirs(next func()) {
 	a.send(request, 0, func(r kmsg.Response) {
 		defer next()
 		answer, ok := r.(*kmsg.DescribeLogDirsResponse)
-		if !ok || a.outcomeOf("a description of the logs", answer.ErrorCode) != carriedOut {
+		if !ok || a.outcomeOf("a description of the logs", answer.ErrorCode) != clientside.CarriedOut {
 			return
 		}
 		if a.conn.user != "" && len(answer.Dirs) == 0 {
@@ -191,10 +194,12 @@ func (a *Administrator) alterLogDirs(next func()) {
 		case !ok:
 		case len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1:
 			a.garbled(request, "it names one partition")
-		case a.excuses(oldMetadata, answer.Topics[0].Partitions[0].ErrorCode == unknownTopic && a.settled == 0):
+		case a.excuses(clientside.OldMetadata,
+			answer.Topics[0].Partitions[0].ErrorCode == unknownTopic && a.settled == 0):
 		default:
 			o := a.outcomeOf(fmt.Sprintf("a move of logs from %q to %q", a.logDir, dir.Dir), answer.Topics[0].Partitions[0].ErrorCode, logDirNotFound)
-			if code := answer.Topics[0].Partitions[0].ErrorCode; o == carriedOut && other || !other && code == logDirNotFound {
+			code := answer.Topics[0].Partitions[0].ErrorCode
+			if (o == clientside.CarriedOut && other) || (!other && code == logDirNotFound) {
 				a.object("logs were asked to move from %q to %q, with the error code %d", a.logDir, dir.Dir, code)
 			}
 		}

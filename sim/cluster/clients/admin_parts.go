@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/checker/clientside"
 )
 
 // part is one of the things that an administrative request asks for, such as one of several topics. Some requests
@@ -47,7 +49,7 @@ func (p parts[Answer]) judge(a *Administrator, request kmsg.Request, answered bo
 
 // mustFail judges the error code for a part of a request that no node can carry out.
 func (a *Administrator) mustFail(what string, code, want int16) {
-	if a.outcomeOf(what, code, want) == carriedOut {
+	if a.outcomeOf(what, code, want) == clientside.CarriedOut {
 		a.object("%s succeeded, although it is not possible", what)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep-log/lockstep/checker/clientside"
 )
 
 // settingValues are the settings that an administrator changes, each with some values. They are written as
@@ -60,7 +62,7 @@ func (a *Administrator) alterSettings(next func()) {
 				configs[i] = changes[i].config
 			}
 			add(topic, configs, func(answer *kmsg.IncrementalAlterConfigsResponseResource) {
-				o := uncertain
+				o := clientside.Uncertain
 				if answer != nil {
 					o = a.settingsOutcome(topic, answer.ErrorCode)
 				}
@@ -117,8 +119,8 @@ func (a *Administrator) settingChanges(topic string) (all []settingChange) {
 	for i := range names {
 		one := settingChange{kmsg.NewIncrementalAlterConfigsRequestResourceConfig(), own(values[i])}
 		one.config.Name, one.config.Value = names[i], &values[i]
-		f := a.facts.of(settingName(topic, names[i]))
-		if now, known := f.known(); names[i] == cleanupPolicy && known && len(f.late) == 0 && a.draw.Chance(2, 3) {
+		f := a.facts.Of(settingName(topic, names[i]))
+		if now, known := f.Known(); names[i] == cleanupPolicy && known && !f.Pending() && a.draw.Chance(2, 3) {
 			one.config.Op = kmsg.IncrementalAlterConfigOpAppend + kmsg.IncrementalAlterConfigOp(a.draw.Pick(2))
 			one.value = changedPolicy(now, values[i], one.config.Op)
 		} else if a.draw.Chance(1, 3) {
@@ -152,11 +154,12 @@ func changedPolicy(now, words string, op kmsg.IncrementalAlterConfigOp) string {
 
 // altered notes the effect of changes. If there was no answer, the node may still carry out the request, and compute a
 // list from a later value.
-func (a *Administrator) altered(topic string, changes []settingChange, o outcome) {
+func (a *Administrator) altered(topic string, changes []settingChange, o clientside.Outcome) {
 	for i := range changes {
 		c := &changes[i]
 		a.changeSetting(topic, c.config.Name, c.value, o)
-		if o == uncertain && (c.config.Op == kmsg.IncrementalAlterConfigOpAppend || c.config.Op == kmsg.IncrementalAlterConfigOpSubtract) {
+		if op := c.config.Op; o == clientside.Uncertain &&
+			(op == kmsg.IncrementalAlterConfigOpAppend || op == kmsg.IncrementalAlterConfigOpSubtract) {
 			for _, value := range []string{"", "compact", "delete", "compact,delete"} {
 				a.changeSetting(topic, c.config.Name, own(value), o)
 			}
@@ -165,15 +168,15 @@ func (a *Administrator) altered(topic string, changes []settingChange, o outcome
 }
 
 // settingsOutcome judges the error code of a request that changes or describes the settings of a topic.
-func (a *Administrator) settingsOutcome(topic string, code int16) outcome {
+func (a *Administrator) settingsOutcome(topic string, code int16) clientside.Outcome {
 	switch {
 	case !a.has(topic):
-		return uncertain
-	case code == unknownTopic && a.facts.of(topicName(topic)).had(""):
+		return clientside.Uncertain
+	case code == unknownTopic && a.facts.Of(topicName(topic)).Had(""):
 		if !a.mayLack(topicName(topic)) {
 			a.object("%s is unknown, but it was created", topic)
 		}
-		return refused
+		return clientside.Refused
 	}
 	return a.outcomeOfNew("a request for the settings of "+topic, code)
 }
@@ -196,7 +199,7 @@ func (a *Administrator) replaceSettings(next func()) {
 	request.Resources = append(request.Resources, one)
 	a.send(request, 0, func(r kmsg.Response) {
 		defer next()
-		o := uncertain
+		o := clientside.Uncertain
 		if answer, ok := r.(*kmsg.AlterConfigsResponse); ok && len(answer.Resources) == 1 {
 			o = a.settingsOutcome(topic, answer.Resources[0].ErrorCode)
 		}
@@ -205,7 +208,7 @@ func (a *Administrator) replaceSettings(next func()) {
 }
 
 // changeAll notes the effect of a request after which a topic has only the given settings.
-func (a *Administrator) changeAll(topic string, names, values []string, o outcome) {
+func (a *Administrator) changeAll(topic string, names, values []string, o clientside.Outcome) {
 	for i := range settingValues {
 		name, value := settingValues[i].name, ""
 		if at := slices.Index(names, name); at >= 0 {
@@ -219,17 +222,17 @@ func (a *Administrator) changeAll(topic string, names, values []string, o outcom
 // store them, the cluster accepts them and goes on to show the default, as earlier versions did.
 var withoutEffect = []string{"cleanup.policy=delete", "compression.type=producer", "flush.messages=7", "message.timestamp.type=CreateTime", "retention.ms=604800000"}
 
-func (a *Administrator) changeSetting(topic, name, value string, o outcome) {
+func (a *Administrator) changeSetting(topic, name, value string, o clientside.Outcome) {
 	a.change(settingName(topic, name), value, o)
-	if !a.excuses(versionUnreported, a.settled == 0 && slices.Contains(withoutEffect, name+value)) {
+	if !a.excuses(clientside.VersionUnreported, a.settled == 0 && slices.Contains(withoutEffect, name+value)) {
 		return
 	}
-	switch f := a.facts.of(settingName(topic, name)); o {
-	case carriedOut:
-		f.values = append(f.values, "")
-	case uncertain:
-		f.change("", uncertain, a.c.Scheduler().Now())
-	case refused:
+	switch f := a.facts.Of(settingName(topic, name)); o {
+	case clientside.CarriedOut:
+		f.Allow("")
+	case clientside.Uncertain:
+		f.Change("", clientside.Uncertain, a.c.Scheduler().Now())
+	case clientside.Refused:
 	}
 }
 
@@ -252,12 +255,12 @@ func (a *Administrator) describeSettings(next func()) {
 		}
 		mayBeOld := a.settled == 0
 		if code := answer.Resources[0].ErrorCode; code != 0 {
-			if !a.excuses(oldMetadata, code == unknownTopic && mayBeOld) {
+			if !a.excuses(clientside.OldMetadata, code == unknownTopic && mayBeOld) {
 				a.settingsOutcome(topic, code)
 			}
 			return
 		}
-		if f := a.facts.of(topicName(topic)); !mayBeOld && !f.exists() {
+		if f := a.facts.Of(topicName(topic)); !mayBeOld && !f.Exists() {
 			a.object("%s has settings, but it was deleted", topic)
 		}
 		seen := map[string]string{}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/sim"
 )
@@ -145,7 +146,7 @@ func (a *Administrator) Placed(p *engine.Partition) bool {
 	if len(chosen) == 0 || slices.ContainsFunc(chosen, func(c []int32) bool { return c == nil }) {
 		return false
 	}
-	a.c.Judged(OracleAdministration, 1)
+	a.c.Findings().Count(clientside.OracleAdministration, 1)
 	if !slices.ContainsFunc(chosen, func(c []int32) bool { return slices.Equal(c, nodes) }) {
 		a.object("%s/%d was created on nodes %v, not %v", p.Topic, p.Partition, nodes, chosen)
 	}
@@ -188,19 +189,21 @@ func (a *Administrator) addWrongTopic(request *kmsg.CreateTopicsRequest, all *pa
 
 // created judges the answer for a topic. The parameter again says whether it may have existed before.
 func (a *Administrator) created(request *kmsg.CreateTopicsRequest, one *kmsg.CreateTopicsRequestTopic, again bool, answer *kmsg.CreateTopicsResponseTopic) {
-	topic, count, o := one.Topic, max(one.NumPartitions, int32(len(one.ReplicaAssignment))), uncertain
+	topic := one.Topic
+	count := max(one.NumPartitions, int32(len(one.ReplicaAssignment)))
+	o := clientside.Uncertain
 	if answer != nil {
 		// A deleted topic keeps its name until all its nodes have removed it. The oracle deadlines judges how long.
 		deleting := again && strings.Contains(*cmp.Or(answer.ErrorMessage, new("")), "is being deleted")
-		if answer.ErrorCode == topicExists && (deleting || a.facts.of(topicName(topic)).exists()) {
+		if answer.ErrorCode == topicExists && (deleting || a.facts.Of(topicName(topic)).Exists()) {
 			return
 		}
 		o = a.outcomeOfNew("the creation of "+topic, answer.ErrorCode, invalidFactor, invalidPlacement)
 		// The number is -1 if the node could not read the new state any more.
-		if n := answer.NumPartitions; o == carriedOut && request.Version >= 5 && n != -1 && n != count {
+		if n := answer.NumPartitions; o == clientside.CarriedOut && request.Version >= 5 && n != -1 && n != count {
 			a.object("%s was created with %d partitions, not %d", topic, n, count)
 		}
-		if o == carriedOut && !a.mayLack(topicName(topic)) {
+		if o == clientside.CarriedOut && !a.mayLack(topicName(topic)) {
 			a.object("%s was created, but it existed", topic)
 		}
 	}
@@ -213,7 +216,7 @@ func (a *Administrator) created(request *kmsg.CreateTopicsRequest, one *kmsg.Cre
 	}
 	a.change(topicName(topic), strconv.Itoa(int(count)), o)
 	a.changeAll(topic, names, values, o)
-	if o == refused && !again {
+	if o == clientside.Refused && !again {
 		a.forgetTopic(topic)
 	}
 }
@@ -258,18 +261,18 @@ func (a *Administrator) deleteTopics(next func()) {
 
 func (a *Administrator) deleted(topic string, answer *kmsg.DeleteTopicsResponseTopic) {
 	if answer == nil {
-		a.change(topicName(topic), "", uncertain)
+		a.change(topicName(topic), "", clientside.Uncertain)
 		return
 	}
 	if answer.ErrorCode == unknownTopic && a.mayLack(topicName(topic)) {
 		return // its creation may still take effect
 	}
 	o := a.outcomeOf("the deletion of "+topic, answer.ErrorCode)
-	if o == carriedOut && !a.facts.of(topicName(topic)).exists() {
+	if o == clientside.CarriedOut && !a.facts.Of(topicName(topic)).Exists() {
 		a.object("%s was deleted, but it did not exist", topic)
 	}
 	a.change(topicName(topic), "", o)
-	if o == carriedOut && len(a.facts.of(topicName(topic)).late) == 0 {
+	if o == clientside.CarriedOut && !a.facts.Of(topicName(topic)).Pending() {
 		a.forgetTopic(topic)
 	}
 }
@@ -278,7 +281,7 @@ func (a *Administrator) deleted(topic string, answer *kmsg.DeleteTopicsResponseT
 // request do not exist.
 func (a *Administrator) growTopics(next func()) {
 	topic, ok := a.anyTopic()
-	now, known := a.facts.of(topicName(topic)).known()
+	now, known := a.facts.Of(topicName(topic)).Known()
 	if !ok || !known || now == "" || now == "6" {
 		next()
 		return
@@ -308,7 +311,7 @@ func (a *Administrator) growTopics(next func()) {
 		})
 	}
 	add(topic, func(answer *kmsg.CreatePartitionsResponseTopic) {
-		o := uncertain
+		o := clientside.Uncertain
 		if answer != nil && a.has(topic) {
 			if same := strconv.Itoa(count) == now; same && answer.ErrorCode == 0 {
 				a.object("%s has %s partitions, and a request for as many succeeded", topic, now)

@@ -4,12 +4,12 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/checker/excuse"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/cluster/probes"
+	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 )
 
@@ -54,12 +54,8 @@ type Cluster interface {
 	Probes() *probes.Prober
 	// Produced is called when a client knows the result of a produce, whose batch had the given size.
 	Produced(op *checker.Op, group env.GroupID, bytes int)
-	// Judged adds to the number of checks that the report shows for an oracle.
-	Judged(oracle string, checked uint64)
-	// Excuses applies the excuses of the oracles, and counts the checks that they cost.
-	Excuses() *excuse.Tally
-	// Violate reports a violation. The details may be empty.
-	Violate(oracle, message, details string)
+	// Findings collects the checks, the excuses and the violations of the oracles.
+	Findings() *runs.Findings
 
 	// AllHealed reports whether the faults have ended for all nodes.
 	AllHealed() bool

@@ -23,12 +23,13 @@ func TestShare(t *testing.T) {
 // TestForeignSubscription checks the message of the violation if the leader of a consumer group
 // receives a subscription to a topic that no member reads.
 func TestForeignSubscription(t *testing.T) {
-	c := new(watched)
+	c := newWatched()
 	p := &consumer{groupClient: groupClient{c: c, conn: &kafkaConn{c: c}}}
 	foreign := kmsg.NewConsumerMemberMetadata()
 	foreign.Topics = []string{"foreign"}
 	p.assign(kmsg.NewPtrJoinGroupRequest(), []kmsg.JoinGroupResponseMember{{MemberID: "a", ProtocolMetadata: foreign.AppendTo(nil)}})
-	if len(c.found) == 0 || !strings.HasSuffix(c.found[0].Message, `a subscription that no member has sent: its topics are ["foreign"]`) {
-		t.Errorf("found %v", c.found)
+	const want = `a subscription that no member has sent: its topics are ["foreign"]`
+	if !c.found.Failed() || !strings.HasSuffix(c.found.Violations()[0].Message, want) {
+		t.Errorf("found %v", c.found.Violations())
 	}
 }

@@ -6,41 +6,12 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/checker/excuse"
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 )
-
-var (
-	ownerTime = excuse.Declare(excuse.Excuse{
-		Name: "new-owner", Oracles: []string{checker.GroupProgress},
-		When: "the group has only just changed for the last time, or its sessions began again at a new coordinator",
-		For:  10 * time.Second,
-		Plus: "twice the longest timeout of its members, or three times in a classic group if messages get lost",
-	})
-	// groupDeleted is for the oracles of package checker. They do not know that offsets expire and that groups are
-	// deleted, after which generations begin anew. Package groupmodel does.
-	groupDeleted = excuse.Declare(excuse.Excuse{
-		Name: "group-deleted", Oracles: []string{checker.GroupOwnership, checker.CommittedOffsets},
-		When: "a group or its offsets may have been deleted or have expired, so that only the coordinators are judged, and not what clients saw", Until: excuse.EndOfRun,
-	})
-)
-
-// ownersWithin returns how long a partition may have no owner at the end of a run, when the cluster works
-// and no member of the group comes or goes any more. In the worst case the members wait until the
-// session of a crashed member times out, and then for the rebalance timeout of another member. If `joins`
-// is true, the time also allows for one JoinGroup or SyncGroup that the network loses, and whose sender times out.
-func (q *Consumers) ownersWithin(joins bool) time.Duration {
-	s := q.c.Schedule()
-	longest := max(10*time.Second, time.Duration(s.Workload.GroupTimeoutNs), time.Duration(s.Engine.ConsumerSessionNs))
-	timeouts := 2 * longest
-	if joins && s.Network.LossPPM+s.Network.CorruptPPM > 0 {
-		timeouts += longest
-	}
-	return time.Duration(ownerTime.Limit(int64(timeouts)))
-}
 
 // lookEvery is the pause between two checks whether every partition has an owner.
 const lookEvery = 50 * time.Millisecond
@@ -182,24 +153,16 @@ func (g *consumerGroup) hurry(d time.Duration) time.Duration {
 
 // History returns what the consumers have seen, for the oracles. It leaves out groups that may have been deleted.
 func (q *Consumers) History() *checker.Consumers {
-	s, seen, tally := q.c.Schedule(), &q.seen, q.c.Excuses()
-	deleted := func(group string) bool {
-		return slices.ContainsFunc(q.groups, func(g *consumerGroup) bool {
-			return g.id == group && (g.deleted || s.Engine.OffsetRetentionNs > 0)
-		})
+	// The oracle exactly-once judges the offsets that transactions commit.
+	q.seen.Offsets = slices.DeleteFunc(q.seen.Offsets, func(o checker.OffsetOp) bool {
+		return o.Group == transactionGroup
+	})
+	deleted := map[string]bool{}
+	for _, g := range q.groups {
+		deleted[g.id] = g.deleted
 	}
-	vanish := s.Workload.GroupActsPerMinute > 0
-	seen.Assignments = slices.DeleteFunc(seen.Assignments, func(a checker.Assignment) bool {
-		return tally.Excuses(checker.GroupOwnership, groupDeleted, deleted(a.Group))
-	})
-	seen.Tenures = slices.DeleteFunc(seen.Tenures, func(t checker.Tenure) bool {
-		return tally.Excuses(checker.GroupOwnership, groupDeleted, deleted(t.Group))
-	})
-	seen.Offsets = slices.DeleteFunc(seen.Offsets, func(o checker.OffsetOp) bool {
-		// The oracle exactly-once judges the offsets that transactions commit.
-		return o.Group == transactionGroup || tally.Excuses(checker.CommittedOffsets, groupDeleted, deleted(o.Group) || vanish && !o.Commit && o.Tag == "")
-	})
-	return seen
+	clientside.ExcuseDeletedGroups(q.c.Findings(), q.c.Schedule(), &q.seen, deleted)
+	return &q.seen
 }
 
 // next returns the logical time of a new event.
@@ -291,7 +254,7 @@ func (q *Consumers) Settle() {
 	k := q.c.Scheduler()
 	since := k.Now()
 	for _, g := range q.groups {
-		within := q.ownersWithin(!g.assigns || g.changes)
+		within := clientside.OwnersWithin(q.c.Schedule(), !g.assigns || g.changes)
 		for {
 			missing := g.unowned()
 			moved := min(g.movedNs, since+int64(within)) // coordinators that change for ever are no excuse
@@ -312,8 +275,9 @@ func (q *Consumers) Settle() {
 	}
 	q.over = true
 	for _, g := range q.groups {
-		if !q.c.Until(q.ownersWithin(false), g.auditor.last()) {
-			q.c.Violate(checker.GroupProgress, fmt.Sprintf("nobody answers which offsets %s has committed", g.id), "")
+		if !q.c.Until(clientside.OwnersWithin(q.c.Schedule(), false), g.auditor.last()) {
+			q.c.Findings().Violate(checker.GroupProgress, fmt.Sprintf(
+				"nobody answers which offsets %s has committed", g.id))
 		}
 		g.auditor.silent = true
 		for _, s := range g.seats {

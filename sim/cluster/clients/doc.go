@@ -1,5 +1,6 @@
 // Package clients simulates the clients of a cluster: producers, readers, consumer groups and transactions. They
 // reach the cluster only through the interface Cluster, which package sim/cluster implements.
+// Package checker/clientside has the oracles for what they are told.
 //
 // # Reading order
 //
@@ -9,7 +10,6 @@
 //	logload_*.go         records with keys, careless batches, the deletion of records, topics that come and go,
 //	                     searches by timestamp and leader epoch, producer ids
 //	compress.go          the formats of compressed batches
-//	fetchlimit.go        the oracle for the size of fetched records
 //	conn.go              requests of clients that use the engine's own types
 //	kafkaconn.go         the same requests in Kafka's protocol; kafkacalls.go, kafkaproduce.go and
 //	                     kafkafetch.go put several produces or fetches into one request
@@ -24,7 +24,7 @@
 //	admin.go             the administrator of the cluster; admin_*.go have its requests
 //	admin_users.go       users with few rights, who send some of these requests
 //	transactions.go      transactional producers and a reader of their records; transactor*.go have a process
-//	                     of a producer, transactions_judge.go the oracles
+//	                     of a producer
 //	coordinator.go       requests to the coordinator of a group
 //
 // # Promises

@@ -11,19 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
-	"github.com/lockstep-log/lockstep/sim/runs"
 )
-
-// OracleKafka is the oracle for the bytes that nodes and Kafka clients exchange. Nodes must be able
-// to read every request, and clients every response.
-var OracleKafka = runs.Declare(runs.KafkaClients, checker.Oracle{
-	Name: "kafka-protocol", About: "nodes and Kafka clients can read what they send each other",
-	Meaning: "A node and a Kafka client could not read what the other sent.",
-})
 
 // kafkaHabits describes how a simulated client uses Kafka's protocol. Each field is a choice that
 // real clients make differently.
@@ -103,7 +96,7 @@ func (n *kafkaConn) exchangeOn(
 	return n.c.SendKafka(n.from, node, len(sent), func(to Node, reply func(int, func())) {
 		accepted := to.AnswerKafka(on, sent[4:], func(answer []byte) {
 			reply(len(answer), func() {
-				n.c.Judged(OracleKafka, 1)
+				n.c.Findings().Count(clientside.OracleKafka, 1)
 				response, err := readKafka(request, correlation, answer)
 				if err != nil {
 					n.garbled(node, request, err)
@@ -120,8 +113,9 @@ func (n *kafkaConn) exchangeOn(
 
 // garbled is called when a client cannot use the answer of a node. It reports a violation.
 func (n *kafkaConn) garbled(node env.NodeID, request kmsg.Request, err error) {
-	n.c.Violate(OracleKafka, fmt.Sprintf("node %d answered a request (%s, version %d) of client %d: %v",
-		node, kmsg.NameForKey(request.Key()), request.GetVersion(), n.from, err), "")
+	n.c.Findings().Violate(clientside.OracleKafka, fmt.Sprintf(
+		"node %d answered a request (%s, version %d) of client %d: %v",
+		node, kmsg.NameForKey(request.Key()), request.GetVersion(), n.from, err))
 }
 
 // readKafka decodes the response to a request. The bytes `b` begin with the length of the response,

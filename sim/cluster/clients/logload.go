@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
@@ -396,7 +397,8 @@ func (c *logClient) fetch(part int, linearizable bool, then func()) {
 			c.sawEnd(part, r.HighWatermark)
 			if len(r.Batches) > 0 {
 				op.Fetched, c.cursors[part] = c.load.parse(r.Batches, op.Offset)
-				judgeFetch(c.load.cluster, &request, r.Batches, c.cursors[part] < r.HighWatermark)
+				more := c.cursors[part] < r.HighWatermark
+				clientside.JudgeFetch(c.load.cluster.Findings(), &request, r.Batches, more)
 			}
 		}
 		c.end(at, r.Outcome, r.Batches)

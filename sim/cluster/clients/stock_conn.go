@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
@@ -146,10 +147,12 @@ func (c *stockConn) answered(answer []byte) {
 		c.expect(c.pending[0].sentNs, p.library.answerTimeout)
 	}
 	r.attempt.Ends(p.now(), nil)
-	p.c.Judged(OracleKafka, 1)
+	p.c.Findings().Count(clientside.OracleKafka, 1)
 	response, err := readKafka(r.body, r.correlation, answer)
 	if err != nil {
-		p.c.Violate(OracleKafka, fmt.Sprintf("node %d answered a request (%s) of client %d: %v", c.node, kmsg.NameForKey(r.body.Key()), p.client, err), "")
+		p.c.Findings().Violate(clientside.OracleKafka, fmt.Sprintf(
+			"node %d answered a request (%s) of client %d: %v",
+			c.node, kmsg.NameForKey(r.body.Key()), p.client, err))
 		response = nil
 	}
 	r.done(response)

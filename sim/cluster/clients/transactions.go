@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/schedule"
@@ -25,56 +26,22 @@ type Transactions struct {
 	tasks  env.Tasks
 	ids    []*transactionalID
 	reader *committedReader
-	fresh  *freshJob      // nil unless the schedule asks for it
-	all    []*transaction // in the order in which they began
-	stamp  uint64         // logical time; it grows with each event of the history
-	closed bool           // no producer begins or continues anything
+	fresh  *freshJob // nil unless the schedule asks for it
+	stamp  uint64    // logical time; it grows with each event of the history
+	closed bool      // no producer begins or continues anything
+
+	// History is what the producers and the reader have recorded.
+	History clientside.Transactions
 }
 
 // transactionalID is a program with a transactional id. Several of its processes may run at a time.
 type transactionalID struct {
+	clientside.Program
 	all    *Transactions
-	name   string
 	number int // number of the client
 	seat   *seat
 	draw   *sim.Rand
 	newest *transactor // the process that was started last
-	births []birth
-}
-
-// birth says when a process has asked for its first epoch, and when it got the answer.
-type birth struct{ asked, answered uint64 }
-
-// transaction is what a producer knows about one of its transactions. Times are logical; 0 means never.
-type transaction struct {
-	id       *transactionalID
-	born     uint64 // when the producer had its first epoch
-	producer int64
-	epoch    int16
-	batches  []*transactionalBatch
-	offset   *copied // nil if the transaction commits no offset
-
-	asked     uint64 // when the producer first asked for the commit
-	committed bool   // the commit was acknowledged
-	aborted   bool   // an abort was acknowledged, or every attempt to commit was refused
-}
-
-// transactionalBatch is a batch of a transaction.
-type transactionalBatch struct {
-	partition int32
-	sequence  int32
-	bytes     []byte
-	base      int64 // the acknowledged offset, or -1
-}
-
-// copied says that a transaction moves the group's offset of a partition from `from` to from+1.
-type copied struct {
-	partition int32
-	from      int64
-}
-
-func (x *transaction) String() string {
-	return fmt.Sprintf("the transaction of %s (producer %d, epoch %d, first sequence %d)", x.id.name, x.producer, x.epoch, x.batches[0].sequence)
 }
 
 // CountTransactors returns the number of clients that transactions need: one for each transactional id, a
@@ -99,9 +66,13 @@ func NewTransactions(c Cluster, consumers *Consumers, first int) *Transactions {
 		return nil
 	}
 	q, seats := &Transactions{c: c}, consumers.groups[len(consumers.groups)-1].seats
+	q.History = clientside.Transactions{
+		Found: c.Findings(), Source: Topic, OffsetsExpire: c.Schedule().Engine.OffsetRetentionNs > 0,
+	}
 	for i := range count {
 		q.ids = append(q.ids, &transactionalID{
-			all: q, name: fmt.Sprintf("writer-%d", i+1), number: first + i, seat: seats[i],
+			Program: clientside.Program{Name: fmt.Sprintf("writer-%d", i+1)},
+			all:     q, number: first + i, seat: seats[i],
 			draw: c.Scheduler().Rand("transactor", uint64(i)),
 		})
 	}
@@ -129,7 +100,7 @@ func (id *transactionalID) startAfter(d time.Duration) {
 	id.newest = p
 	id.all.c.Scheduler().After(d, func() {
 		if !id.all.closed {
-			id.all.tasks.Go(id.name, p.run)
+			id.all.tasks.Go(id.Name, p.run)
 		}
 	})
 }
@@ -154,8 +125,7 @@ func (q *Transactions) sleep(t *env.Task, d time.Duration) {
 // each transactional id commits one more, and the reader reads everything.
 func (q *Transactions) Settle(open func() string) {
 	k := q.c.Scheduler()
-	timeout := int64(TransactionTimeout(&q.c.Schedule().Workload))
-	within, lastWithin := time.Duration(abortTime.Limit(2*timeout)), time.Duration(lastTransaction.Limit(8*timeout))
+	within, lastWithin := clientside.TransactionLimits(TransactionTimeout(&q.c.Schedule().Workload))
 	problem, deadline := "", k.Now()+sim.Time(within)
 	for k.Now() < deadline {
 		if problem = open(); problem == "" && q.tasks.Live() == 0 {
@@ -163,7 +133,7 @@ func (q *Transactions) Settle(open func() string) {
 		}
 		k.Run(k.Now() + sim.Time(lookEvery))
 	}
-	if q.rule(OracleTransactionsEnd, problem, "%s, %v after the faults and after all producers have died", problem, within); problem != "" {
+	if q.History.JudgeAbandoned(problem, within); problem != "" {
 		return
 	}
 	last := func(what string, f func(t *env.Task) bool) {
@@ -175,20 +145,15 @@ func (q *Transactions) Settle(open func() string) {
 				}
 			}
 		})
-		if q.c.Judged(OracleTransactionsEnd, 1); !q.c.Until(lastWithin, func() bool { return done }) {
-			q.c.Violate(OracleTransactionsEnd, fmt.Sprintf("%s within %v, although the faults have ended", what, lastWithin), "")
+		q.c.Findings().Count(clientside.OracleTransactionsEnd, 1)
+		if !q.c.Until(lastWithin, func() bool { return done }) {
+			q.c.Findings().Violate(clientside.OracleTransactionsEnd, fmt.Sprintf(
+				"%s within %v, although the faults have ended", what, lastWithin))
 			done = true
 		}
 	}
 	for _, id := range q.ids {
-		last(id.name+" cannot commit a transaction", func(t *env.Task) bool { return newTransactor(id).last(t) })
+		last(id.Name+" cannot commit a transaction", func(t *env.Task) bool { return newTransactor(id).last(t) })
 	}
 	last("the reader does not get all records and offsets", q.reader.last)
-}
-
-// rule counts a check, and reports a violation unless the problem is "".
-func (q *Transactions) rule(oracle, problem, format string, args ...any) {
-	if q.c.Judged(oracle, 1); problem != "" {
-		q.c.Violate(oracle, fmt.Sprintf(format, args...), "")
-	}
 }

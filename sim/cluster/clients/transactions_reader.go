@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
@@ -18,15 +19,7 @@ type committedReader struct {
 	nearby    nearby
 	codec     kgo.Decompressor
 	positions []int64
-	reads     []map[int64]reading // for each partition, by offset
-	final     []int64             // the group's offsets at the end of the run; nil until they are known
-	rewound   bool                // the last reading, which begins at offset 0, has begun
-}
-
-// reading says what the reader has done with a record.
-type reading struct {
-	taken   uint64 // logical time at which it first got the record; 0 if it never did
-	skipped bool   // it has taken the record for an aborted one
+	rewound   bool // the last reading, which begins at offset 0, has begun
 }
 
 func newCommittedReader(q *Transactions, number int) *committedReader {
@@ -36,7 +29,8 @@ func newCommittedReader(q *Transactions, number int) *committedReader {
 	}
 	r.nearby = newNearby(q.c.Schedule(), number)
 	for range r.leaders {
-		r.positions, r.reads = append(r.positions, 0), append(r.reads, map[int64]reading{})
+		r.positions = append(r.positions, 0)
+		q.History.Reads = append(q.History.Reads, map[int64]clientside.Reading{})
 	}
 	return r
 }
@@ -97,13 +91,13 @@ func (r *committedReader) fetch(t *env.Task, partition, waitMs int32) (atEnd boo
 func (r *committedReader) note(partition int32, all, taken []*kgo.Record) {
 	now := r.q.next()
 	for _, one := range all {
-		read := r.reads[partition][one.Offset]
+		read := r.q.History.Reads[partition][one.Offset]
 		if len(taken) == 0 || taken[0].Offset != one.Offset {
-			read.skipped = true
-		} else if taken = taken[1:]; read.taken == 0 {
-			read.taken = now
+			read.Skipped = true
+		} else if taken = taken[1:]; read.Taken == 0 {
+			read.Taken = now
 		}
-		r.reads[partition][one.Offset] = read
+		r.q.History.Reads[partition][one.Offset] = read
 	}
 }
 
@@ -172,6 +166,6 @@ func (r *committedReader) last(t *env.Task) bool {
 			return false
 		}
 	}
-	r.final = offsets
+	r.q.History.Final = offsets
 	return true
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep-log/lockstep/checker/clientside"
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
@@ -43,7 +44,7 @@ func newTransactor(id *transactionalID) *transactor {
 	q, draw := id.all, id.draw
 	longest := TransactionTimeout(&q.c.Schedule().Workload)
 	p := &transactor{
-		router: newRouter(q, id.number, id.name, draw), id: id, modern: draw.Chance(1, 2),
+		router: newRouter(q, id.number, id.Name, draw), id: id, modern: draw.Chance(1, 2),
 		timeout: draw.Duration(longest/4, longest), self: noIdentity, renew: true,
 	}
 	if draw.Chance(1, 3) {
@@ -72,7 +73,7 @@ func (p *transactor) last(t *env.Task) bool {
 	if p.init(t); p.renew {
 		return false
 	}
-	return p.transact(t).committed
+	return p.transact(t).Committed
 }
 
 // step lets something happen to the process, and reports whether it still lives.
@@ -112,9 +113,7 @@ func (p *transactor) refused(request kmsg.Request, code int16) {
 	switch code {
 	case noAnswer, int16(groups.IllegalGeneration), int16(groups.UnknownMemberID), int16(groups.FencedInstanceID):
 	case producerFenced, int16(engine.InvalidProducerEpoch), invalidProducerIDMapping, invalidTxnState, abortable:
-		if p.born != 0 && slices.ContainsFunc(p.id.births, func(b birth) bool { return p.born < b.asked }) {
-			p.q.c.Judged(OracleFencing, 1) // without this refusal, the replaced process would go on to commit
-		}
+		p.q.History.Refused(&p.id.Program, p.born)
 		p.dead, p.renew = p.dead || p.draw.Chance(1, 3), true
 	default:
 		p.own.conn.garbled(p.own.coordinator, request, fmt.Errorf("unexpected error code %d", code))
@@ -125,7 +124,9 @@ func (p *transactor) refused(request kmsg.Request, code int16) {
 // init gets the first epoch of the process, or a new one.
 func (p *transactor) init(t *env.Task) {
 	request := kmsg.NewPtrInitProducerIDRequest()
-	request.Version, request.TransactionalID, request.TransactionTimeoutMillis = int16(p.draw.Between(0, 5)), &p.id.name, int32(p.timeout.Milliseconds())
+	request.Version = int16(p.draw.Between(0, 5))
+	request.TransactionalID = &p.id.Name
+	request.TransactionTimeoutMillis = int32(p.timeout.Milliseconds())
 	if request.ProducerID, request.ProducerEpoch = p.self.ID, p.self.Epoch; p.self != noIdentity {
 		request.Version = max(request.Version, 3)
 	}
@@ -140,7 +141,7 @@ func (p *transactor) init(t *env.Task) {
 	got := a.(*kmsg.InitProducerIDResponse)
 	if p.self == noIdentity {
 		p.born = p.q.next()
-		p.id.births = append(p.id.births, birth{asked, p.born})
+		p.id.Births = append(p.id.Births, clientside.Birth{Asked: asked, Answered: p.born})
 	} else if e := &p.q.c.Schedule().Engine; (e.TransactionalIDExpiryNs > 0 || e.MaxTransactionalIDs > 0) && got.ProducerID != p.self.ID {
 		p.born = p.q.next() // the id had expired, so the process is as good as a new one
 	}
@@ -153,14 +154,14 @@ func (p *transactor) become(id int64, epoch int16) {
 }
 
 // transact runs one transaction.
-func (p *transactor) transact(t *env.Task) *transaction {
-	x := &transaction{id: p.id, born: p.born, producer: p.self.ID, epoch: p.self.Epoch}
+func (p *transactor) transact(t *env.Task) *clientside.Transaction {
+	x := &clientside.Transaction{Of: &p.id.Program, Born: p.born, Producer: p.self.ID, Epoch: p.self.Epoch}
 	commit := p.readOffset(t, x)
 	p.dawdle(t, x)
 	for range p.draw.Between(1, 4) {
-		x.batches = append(x.batches, p.newBatch(int32(p.draw.Pick(len(p.leaders)))))
+		x.Batches = append(x.Batches, p.newBatch(int32(p.draw.Pick(len(p.leaders)))))
 	}
-	p.q.all = append(p.q.all, x)
+	p.q.History.All = append(p.q.History.All, x)
 	if !p.modern && !p.addPartitions(t, x) {
 		p.renew = true // the producer does not know whether there is a transaction to abort
 		return x
@@ -170,7 +171,7 @@ func (p *transactor) transact(t *env.Task) *transaction {
 		ok = p.commitOffset(t, commit)
 		p.dawdle(t, x)
 	}
-	if !p.modern && slices.ContainsFunc(x.batches, func(b *transactionalBatch) bool { return b.base < 0 }) {
+	if !p.modern && slices.ContainsFunc(x.Batches, func(b *clientside.Batch) bool { return b.Base < 0 }) {
 		p.renew = true // there may be a gap in the sequences
 	}
 	if ok && (p.calm || p.draw.Chance(3, 4)) {
@@ -184,7 +185,7 @@ func (p *transactor) transact(t *env.Task) *transaction {
 
 // readOffset sometimes makes the transaction copy the next record of a partition that the process's member
 // owns. It returns the request that commits the offset after that record, or nil.
-func (p *transactor) readOffset(t *env.Task, x *transaction) *kmsg.TxnOffsetCommitRequest {
+func (p *transactor) readOffset(t *env.Task, x *clientside.Transaction) *kmsg.TxnOffsetCommitRequest {
 	member := p.id.seat.process
 	if member == nil || len(member.owned) == 0 || p.calm || p.draw.Chance(1, 4) {
 		return nil
@@ -194,7 +195,10 @@ func (p *transactor) readOffset(t *env.Task, x *transaction) *kmsg.TxnOffsetComm
 		return nil
 	}
 	request := kmsg.NewPtrTxnOffsetCommitRequest()
-	request.Version, request.TransactionalID, request.ProducerID, request.ProducerEpoch = int16(p.draw.Between(3, 4)), p.id.name, p.self.ID, p.self.Epoch
+	request.Version = int16(p.draw.Between(3, 4))
+	request.TransactionalID = p.id.Name
+	request.ProducerID = p.self.ID
+	request.ProducerEpoch = p.self.Epoch
 	request.Group, request.MemberID, request.Generation, request.InstanceID = transactionGroup, member.id, member.generation, optional(p.id.seat.instance)
 	if p.modern {
 		request.Version = 5
@@ -203,18 +207,19 @@ func (p *transactor) readOffset(t *env.Task, x *transaction) *kmsg.TxnOffsetComm
 	if code != 0 {
 		return nil
 	}
-	x.offset = &copied{partition, offsetIn(a)}
+	x.Offset = &clientside.Copied{Partition: partition, From: offsetIn(a)}
+	tag := fmt.Sprintf("#%d", p.q.next())
 	request.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: Topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{
-		{Partition: partition, Offset: x.offset.from + 1, LeaderEpoch: -1, Metadata: new(fmt.Sprintf("#%d", p.q.next()))},
+		{Partition: partition, Offset: x.Offset.From + 1, LeaderEpoch: -1, Metadata: &tag},
 	}}}
 	return request
 }
 
 // dawdle sometimes makes the process's member leave its group while the transaction copies a record, and gives
 // another member time to copy the same one.
-func (p *transactor) dawdle(t *env.Task, x *transaction) {
+func (p *transactor) dawdle(t *env.Task, x *clientside.Transaction) {
 	member := p.id.seat.process
-	if x.offset == nil || member == nil || member.paused || p.q.closed || !p.draw.Chance(1, 8) {
+	if x.Offset == nil || member == nil || member.paused || p.q.closed || !p.draw.Chance(1, 8) {
 		return
 	}
 	member.leave()
@@ -230,13 +235,16 @@ func (p *transactor) demand(t *env.Task, to *groupClient, request kmsg.Request) 
 	return code == 0
 }
 
-func (p *transactor) addPartitions(t *env.Task, x *transaction) bool {
+func (p *transactor) addPartitions(t *env.Task, x *clientside.Transaction) bool {
 	request := kmsg.NewPtrAddPartitionsToTxnRequest()
-	request.Version, request.TransactionalID, request.ProducerID, request.ProducerEpoch = int16(p.draw.Between(0, 3)), p.id.name, x.producer, x.epoch
+	request.Version = int16(p.draw.Between(0, 3))
+	request.TransactionalID = p.id.Name
+	request.ProducerID = x.Producer
+	request.ProducerEpoch = x.Epoch
 	topic := kmsg.AddPartitionsToTxnRequestTopic{Topic: TransactionTopic}
-	for _, b := range x.batches {
-		if !slices.Contains(topic.Partitions, b.partition) {
-			topic.Partitions = append(topic.Partitions, b.partition)
+	for _, b := range x.Batches {
+		if !slices.Contains(topic.Partitions, b.Partition) {
+			topic.Partitions = append(topic.Partitions, b.Partition)
 		}
 	}
 	request.Topics = append(request.Topics, topic)
@@ -246,7 +254,9 @@ func (p *transactor) addPartitions(t *env.Task, x *transaction) bool {
 func (p *transactor) commitOffset(t *env.Task, commit *kmsg.TxnOffsetCommitRequest) bool {
 	if !p.modern {
 		request := kmsg.NewPtrAddOffsetsToTxnRequest()
-		request.Version, request.TransactionalID, request.Group = int16(p.draw.Between(0, 4)), p.id.name, transactionGroup
+		request.Version = int16(p.draw.Between(0, 4))
+		request.TransactionalID = p.id.Name
+		request.Group = transactionGroup
 		if request.ProducerID, request.ProducerEpoch = p.self.ID, p.self.Epoch; !p.demand(t, &p.own, request) {
 			return false
 		}
@@ -255,23 +265,27 @@ func (p *transactor) commitOffset(t *env.Task, commit *kmsg.TxnOffsetCommitReque
 }
 
 // end commits or aborts the transaction, and reports whether that was acknowledged.
-func (p *transactor) end(t *env.Task, x *transaction, commit bool) bool {
+func (p *transactor) end(t *env.Task, x *clientside.Transaction, commit bool) bool {
 	request := kmsg.NewPtrEndTxnRequest()
-	request.Version, request.TransactionalID, request.ProducerID, request.ProducerEpoch = int16(p.draw.Between(0, 4)), p.id.name, x.producer, x.epoch
+	request.Version = int16(p.draw.Between(0, 4))
+	request.TransactionalID = p.id.Name
+	request.ProducerID = x.Producer
+	request.ProducerEpoch = x.Epoch
 	if request.Commit = commit; p.modern {
 		request.Version = 5
 	}
 	if commit {
-		x.asked = p.q.next()
+		x.Asked = p.q.next()
 	}
 	a, code, unsure := p.insist(t, &p.own, request)
 	if code != 0 {
-		x.aborted = x.aborted || commit && !unsure
+		x.Aborted = x.Aborted || (commit && !unsure)
 		p.refused(request, code)
 		p.renew = true
 		return false
 	}
-	x.committed, x.aborted = commit, !commit
+	x.Committed = commit
+	x.Aborted = !commit
 	if p.modern {
 		got := a.(*kmsg.EndTxnResponse)
 		p.become(got.ProducerID, got.ProducerEpoch)
@@ -285,22 +299,14 @@ func (p *transactor) end(t *env.Task, x *transaction, commit bool) bool {
 // describe checks that the coordinator describes the transaction that has just ended.
 func (p *transactor) describe(t *env.Task, committed bool) {
 	request := kmsg.NewPtrDescribeTransactionsRequest()
-	request.TransactionalIDs = []string{p.id.name}
+	request.TransactionalIDs = []string{p.id.Name}
 	a, code, _ := p.tell(t, &p.own, request)
 	if code != 0 {
 		return
 	}
 	d := &a.(*kmsg.DescribeTransactionsResponse).TransactionStates[0]
-	want := []string{"PrepareAbort", "CompleteAbort"}
-	if committed {
-		want = []string{"PrepareCommit", "CompleteCommit"}
-	}
 	if (identity{ID: d.ProducerID, Epoch: d.ProducerEpoch}) != p.self {
 		return // the answer is about a later producer
 	}
-	problem := ""
-	if !slices.Contains(want, d.State) && d.State != "Empty" {
-		problem = d.State
-	}
-	p.q.rule(OracleAtomic, problem, "the transaction of %s is described as %s after its end was acknowledged", p.id.name, problem)
+	p.q.History.JudgeDescription(&p.id.Program, committed, d.State)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/sim/linux"
 	"github.com/lockstep-log/lockstep/sim/linux/driver/native"
 	"github.com/lockstep-log/lockstep/sim/programs/rules"
@@ -76,7 +77,7 @@ func (p *process) noticeHopeless(e rules.End) {
 	default:
 		return
 	}
-	w.Found.ViolateWith(rules.OracleExit, fmt.Sprintf("%s %s: it %s", m.Name, when, e.How), e.Details)
+	w.Found.ViolateWith(userprograms.Exit, fmt.Sprintf("%s %s: it %s", m.Name, when, e.How), e.Details)
 	p.r.abandon(nil)
 }
 

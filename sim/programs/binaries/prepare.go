@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/linux"
 	"github.com/lockstep-log/lockstep/sim/linux/driver/host"
 	"github.com/lockstep-log/lockstep/sim/linux/driver/native"
@@ -111,7 +112,7 @@ func (p *preparation) try(cache string, slowClock bool) (*preparedDisk, error) {
 		return nil, fmt.Errorf("prepare: %w", r.err)
 	case len(violations) > 0:
 		err := fmt.Errorf("prepare: %s%s\n%s", violations[0].Message, r.explainDate(c, nil), violations[0].Details)
-		if violations[0].Oracle == world.OracleHang {
+		if violations[0].Oracle == checker.Hang {
 			err = hangError{err}
 		}
 		return nil, err

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/linux"
-	"github.com/lockstep-log/lockstep/sim/programs/rules"
 	"github.com/lockstep-log/lockstep/sim/timeline"
 )
 
@@ -157,7 +157,7 @@ func (r *run) notReady(m *machine, message string) {
 	} else if m.Once {
 		details = "It has once: true, so it must exit. Remove that key if it is a server.\n" + details
 	}
-	r.w.Found.ViolateWith(rules.OracleExit, message, details)
+	r.w.Found.ViolateWith(userprograms.Exit, message, details)
 	r.abandon(nil)
 }
 

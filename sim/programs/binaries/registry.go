@@ -6,9 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/sim/programs/expected"
-	"github.com/lockstep-log/lockstep/sim/programs/rules"
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
@@ -37,18 +35,6 @@ type Trial struct {
 // standstill is long, because a run itself notices a program that hangs, and can say more about it than the tools.
 const standstill = time.Minute
 
-// checks has the oracles of whole programs. Where the engine has one of the same name, these are the words for programs.
-var checks = []checker.Oracle{
-	{Name: expected.Always, About: "each assertion of a program holds (package expect)"},
-	{Name: checker.Linearizability, About: "the operations that programs have recorded are linearizable"},
-	{Name: expected.Transactions, About: "recorded transactions have the isolation that is promised, and no committed write is lost"},
-	{Name: expected.Delivery, About: "queues and sets lose, duplicate and reorder no items, as far as they promise that"},
-	{Name: expected.Misuse, About: "programs use package expect correctly"},
-	{Name: rules.OracleExit, About: "each client exits with code 0, tests pass, and no server keeps exiting after the faults"},
-	{Name: sweep.Crash, About: "no server crashes, unless its disk has refused it something or is damaged"},
-	{Name: checker.Convergence, About: "after the faults, all clients exit and all servers keep running, within the time that settle gives"},
-}
-
 // Registry returns what the tools need to run the trial.
 func (t *Trial) Registry() *sweep.Registry {
 	var last atomic.Pointer[Cluster] // of the run that has begun last
@@ -70,7 +56,7 @@ func (t *Trial) Registry() *sweep.Registry {
 		AddAimed:      t.addAimed,
 		OwnProcesses:  true,
 		Inspectable:   true,
-		Checks:        checks,
+		Checks:        userprograms.Oracles(),
 		Digests:       t.Digests,
 		Standstill:    standstill,
 		FirstSettings: t.FirstSettings(),

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/sim/programs/rules"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
@@ -136,11 +136,11 @@ func (s *suite) usualTime() time.Duration { return 2*s.first.took + 2*time.Secon
 
 // judge counts a check, and fails the run once for each failure.
 func (s *suite) judge(failures []failure, when string) {
-	s.r.w.Found.Count(rules.OracleExit, 1)
+	s.r.w.Found.Count(userprograms.Exit, 1)
 	for _, f := range failures {
 		if !s.reported[f.what+when] {
 			s.reported[f.what+when] = true
-			s.r.w.Found.ViolateWith(rules.OracleExit, s.m.Name+" "+f.text(when), f.details)
+			s.r.w.Found.ViolateWith(userprograms.Exit, s.m.Name+" "+f.text(when), f.details)
 		}
 	}
 }

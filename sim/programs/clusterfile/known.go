@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/input"
 	"github.com/lockstep-log/lockstep/sim/known"
 	"github.com/lockstep-log/lockstep/sim/schedule"
@@ -91,7 +92,7 @@ func (r *reader) knownFailure(n *yaml.Node) (f known.Failure) {
 		r.fail(n, "a known failure needs a name of one line, as in name: lost-write")
 	case f.Link == "" && f.Reason == "":
 		r.fail(n, "%s needs a link or a reason, so that others can tell why it does not fail a sweep", f.Name)
-	case f.Oracle == sweep.Nondeterminism || f.Oracle == sweep.NothingProven:
+	case f.Oracle == checker.Nondeterminism || f.Oracle == checker.NothingProven:
 		r.fail(keys["oracle"], "%s cannot be a known failure, because such a run says nothing about the programs; remove %s", f.Oracle, f.Name)
 	case f.Promise == known.Text{} && f.Function == known.Text{} && len(f.Message)+len(f.Stack) == 0:
 		r.fail(n, "%s would hide any failure; give it a promise, a message, a function or a stack", f.Name)

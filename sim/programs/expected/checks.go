@@ -8,6 +8,8 @@ import (
 	"unicode"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/models/linearizable"
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/schedule"
@@ -16,15 +18,6 @@ import (
 
 // Device is the file through which a whole program reaches the checks.
 const Device = "/dev/lockstep"
-
-// The names under which failures are reported, beside checker.Linearizability.
-const (
-	Always = "always" // an assertion does not hold
-	Misuse = "expect" // a program uses package expect or the device wrongly
-
-	Transactions = "transactions" // a database breaks its level of isolation, or loses a committed write
-	Delivery     = "delivery"     // a queue or a set breaks its promises
-)
 
 // mostFailures limits the failed assertions and misuses that are reported for one run.
 const mostFailures = 20
@@ -36,7 +29,7 @@ type Checks struct {
 
 	w        *world.World
 	possible func(*schedule.Kind) bool
-	history  history
+	history  linearizable.History
 	reported map[string]bool
 	titles   map[string]bool // see Asserted
 	over     bool            // the faults
@@ -75,22 +68,23 @@ func Watch(w *world.World, possible func(*schedule.Kind) bool) *Checks {
 	w.Load.End = func() {
 		guest.End()
 		c.judgeUnfinished()
-		w.Unrecorded = c.history.clock == 0
-		c.history.judge(w.Found, w.Load.Names())
+		w.Unrecorded = c.history.Empty()
+		names := w.Load.Names()
+		c.history.Judge(w.Found, func(a netmodel.Addr) string { return nameOf(names, a) })
 		c.judgeDatabases()
 		c.judgeQueues()
 	}
 	w.Load.Counts = func() runs.OpCounts {
-		if c.history.clock == 0 {
+		if c.history.Empty() {
 			return guest.Counts()
 		}
-		return c.history.counts
+		return c.history.Counts
 	}
 	return c
 }
 
 // Succeeded reports whether a recorded operation has succeeded.
-func (c *Checks) Succeeded() bool { return c.history.counts.OK > 0 }
+func (c *Checks) Succeeded() bool { return c.history.Counts.OK > 0 }
 
 // fail reports a failure, once for each title. Failures with the same title are of one kind, for sweeps and for
 // shrinking, so what differs between runs belongs into the text.
@@ -128,8 +122,8 @@ const mostAsserted = 10_000
 
 // asserted counts an assertion, whether or not it holds.
 func (c *Checks) asserted(title string) {
-	c.w.Found.Count(Always, 1)
-	if c.w.Schedule.Failure.Oracle == Always && len(c.titles) < mostAsserted {
+	c.w.Found.Count(userprograms.Always, 1)
+	if c.w.Schedule.Failure.Oracle == userprograms.Always && len(c.titles) < mostAsserted {
 		c.titles[strings.TrimSpace(title)] = true
 	}
 }
@@ -148,7 +142,7 @@ func (d *device) broken(title, place, details string) {
 	if details != "" {
 		text += ": " + details
 	}
-	d.fail(Always, title, text)
+	d.fail(userprograms.Always, title, text)
 }
 
 // mostSkipped limits the different operations that are reported as skipped for one run.

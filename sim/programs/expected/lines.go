@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim/timeline"
 )
@@ -120,7 +121,7 @@ func (d *device) refuse(reason error) {
 	if len(d.partial) > shown {
 		line += "..."
 	}
-	d.fail(Misuse, fmt.Sprintf("%s: a line for %s is wrong: %v", d.who(), Device, reason), "The line is: "+timeline.Printable(strings.TrimRight(line, blanks)))
+	d.fail(userprograms.Misuse, fmt.Sprintf("%s: a line for %s is wrong: %v", d.who(), Device, reason), "The line is: "+timeline.Printable(strings.TrimRight(line, blanks)))
 }
 
 // who returns the name of the machine.

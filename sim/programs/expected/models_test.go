@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
@@ -104,15 +105,15 @@ func TestOnlyReadsProveSomething(t *testing.T) {
 		ops     runs.OpCounts
 		checked map[string]uint64
 	}{
-		{writes, runs.OpCounts{OK: 2, Failed: 1, Unknown: 1, Unanswered: 1}, map[string]uint64{Transactions: 0, Delivery: 0}},
-		{writes + "; ok 4 a; begin-final 5 db; gets 5 x a; ok 5", runs.OpCounts{OK: 4, Failed: 1}, map[string]uint64{Transactions: 2, Delivery: 1}},
+		{writes, runs.OpCounts{OK: 2, Failed: 1, Unknown: 1, Unanswered: 1}, map[string]uint64{userprograms.Transactions: 0, userprograms.Delivery: 0}},
+		{writes + "; ok 4 a; begin-final 5 db; gets 5 x a; ok 5", runs.OpCounts{OK: 4, Failed: 1}, map[string]uint64{userprograms.Transactions: 2, userprograms.Delivery: 1}},
 	} {
 		r, _ := simulate(t, strings.Split(c.lines, "; ")...)
 		if r.Ops != c.ops || r.Unrecorded || !r.Passed {
 			t.Errorf("%s: %+v, want %+v; %v", c.lines, r.Ops, c.ops, r.Violations)
 		}
 		for name, held := range r.Probes {
-			if held != c.checked[Delivery] {
+			if held != c.checked[userprograms.Delivery] {
 				t.Errorf("%s: %q has held %d times", c.lines, name, held)
 			}
 		}

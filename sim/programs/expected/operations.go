@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/models/linearizable"
 	"github.com/lockstep-log/lockstep/checker/models/span"
 	"github.com/lockstep-log/lockstep/netmodel"
 )
@@ -37,7 +38,7 @@ func (d *device) begin(id string, o operation) error {
 
 // beginSpan counts an operation that begins now, and returns its span.
 func (d *device) beginSpan() span.Span {
-	d.history.countBegin()
+	d.history.CountBegin()
 	return span.Begin(d.who(), d.w.Now())
 }
 
@@ -89,17 +90,20 @@ func ends(outcome checker.Outcome) func(*device, []string) error {
 // begins returns the function of a verb that begins an operation on a key or a log.
 func begins(verb string) func(*device, []string) error {
 	return func(d *device, words []string) error {
-		return d.begin(words[0], d.history.begin(verb, words[1:], d.addr, d.w.Now()))
+		return d.begin(words[0], recorded{d.history.Begin(verb, words[1:], d.addr, d.w.Now())})
 	}
 }
 
-func (o *op) end(d *device, outcome checker.Outcome, values []string) error {
-	switch {
-	case o.verb == get && outcome == checker.OK && len(values) != 1:
+// recorded is an operation on a key or a log.
+type recorded struct{ *linearizable.Op }
+
+func (o recorded) end(d *device, outcome checker.Outcome, values []string) error {
+	switch verb := o.Verb(); {
+	case verb == linearizable.Get && outcome == checker.OK && len(values) != 1:
 		return errors.New(`a Get needs one value when it ends; pass "" for a missing key`)
-	case o.writes() && len(values) > 0:
+	case verb != linearizable.Get && verb != linearizable.Read && len(values) > 0:
 		return errNoValues
 	}
-	d.history.end(o, outcome, values, d.w.Now())
+	d.history.End(o.Op, outcome, values, d.w.Now())
 	return nil
 }

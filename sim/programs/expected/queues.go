@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/checker/models/delivery"
 	"github.com/lockstep-log/lockstep/checker/models/span"
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 )
 
 // queue has the operations on a queue, or on a set.
@@ -122,7 +123,7 @@ func (o queueOp) end(d *device, outcome checker.Outcome, values []string) error 
 	if len(values) > 0 && !o.Returns() {
 		return errNoValues
 	}
-	d.history.countEnd(outcome)
+	d.history.CountEnd(outcome)
 	o.End(outcome, values, d.w.Now())
 	return nil
 }
@@ -131,7 +132,7 @@ func (o queueOp) end(d *device, outcome checker.Outcome, values []string) error 
 func (c *Checks) judgeQueues() {
 	for name, q := range sorted(c.queues) {
 		found, judged := q.Check(q.promises)
-		c.w.Found.Count(Delivery, uint64(judged))
+		c.w.Found.Count(userprograms.Delivery, uint64(judged))
 		c.require("an item of a queue or set was checked", judged > 0)
 		if q.promises.AtLeastOnce {
 			c.require("a drain or a read of all members could show a lost item", q.ShowsLoss())
@@ -141,7 +142,7 @@ func (c *Checks) judgeQueues() {
 			where = "The queue " + span.Quote(name) + " promises " + q.promised() + "."
 		}
 		for _, f := range found {
-			c.include(Delivery, f.AtNs, f.Title, f.Text, where)
+			c.include(userprograms.Delivery, f.AtNs, f.Title, f.Text, where)
 		}
 	}
 }

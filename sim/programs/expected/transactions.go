@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/checker/models/isolation"
 	"github.com/lockstep-log/lockstep/checker/models/span"
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 )
 
 // database has the transactions of one database.
@@ -96,7 +97,7 @@ func (t transaction) end(d *device, outcome checker.Outcome, values []string) er
 	if len(values) > 0 {
 		return errors.New("a transaction ends without values; record what it has read with reads or gets")
 	}
-	d.history.countEnd(outcome)
+	d.history.CountEnd(outcome)
 	t.End(outcome, d.w.Now())
 	t.of.committedFinal = t.of.committedFinal || t.final && t.OK()
 	return nil
@@ -109,13 +110,13 @@ func (c *Checks) judgeDatabases() {
 			continue
 		}
 		found, judged := db.Check(db.level)
-		c.w.Found.Count(Transactions, uint64(judged))
+		c.w.Found.Count(userprograms.Transactions, uint64(judged))
 		c.require("a transaction that reads has committed", judged > 0)
 		if db.beganFinal {
 			c.require("a final transaction has committed", db.committedFinal)
 		}
 		for _, a := range found {
-			c.include(Transactions, a.AtNs, a.Title, a.Text, "The database "+span.Quote(name)+" promises "+db.level.Name+".")
+			c.include(userprograms.Transactions, a.AtNs, a.Title, a.Text, "The database "+span.Quote(name)+" promises "+db.level.Name+".")
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/checker/models/delivery"
 	"github.com/lockstep-log/lockstep/checker/models/isolation"
+	"github.com/lockstep-log/lockstep/checker/models/linearizable"
 )
 
 // version is that of the format of the lines. New verbs do not change it, and the meaning of a line never changes.
@@ -42,11 +43,11 @@ var verbs = map[string]verb{
 	"failed":  {"ID", ends(checker.Failed)},
 	"unknown": {"ID", ends(checker.Unknown)},
 
-	put:  {"ID KEY VALUE", begins(put)},
-	get:  {"ID KEY", begins(get)},
-	swap: {"ID KEY OLD VALUE", begins(swap)},
-	add:  {"ID LOG VALUE", begins(add)},
-	read: {"ID LOG", begins(read)},
+	linearizable.Put:    {"ID KEY VALUE", begins(linearizable.Put)},
+	linearizable.Get:    {"ID KEY", begins(linearizable.Get)},
+	linearizable.Swap:   {"ID KEY OLD VALUE", begins(linearizable.Swap)},
+	linearizable.Append: {"ID LOG VALUE", begins(linearizable.Append)},
+	linearizable.Read:   {"ID LOG", begins(linearizable.Read)},
 
 	"database":    {"NAME LEVEL", (*device).declareDatabase},
 	"begin":       {"ID DATABASE [SESSION]", beginsTransaction(isolation.Ordinary)},

@@ -9,7 +9,6 @@
 //	run.go       the machines of a run, and when it is over
 //	settings.go  the differences between the two users
 //	ends.go      which ends of a process fail a run
-//	oracles.go   the oracle for exits, and the excuses
 //	places.go    slow places, and faults that wait for a line of a log
 //	search*.go   the faults that a seed draws
 //

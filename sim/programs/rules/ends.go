@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/world"
 )
@@ -59,26 +61,26 @@ const followingTime = 10 * time.Second
 func (m *Machine) Judge(e End) {
 	found := m.run.w.Found
 	if m.Client != nil {
-		found.Count(m.run.oracle(OracleExit), 1)
+		found.Count(m.run.oracle(userprograms.Exit), 1)
 	}
 	switch {
 	case e.Kind == Hung:
-		m.violate(world.OracleHang, e.How, e)
+		m.violate(checker.Hang, e.How, e)
 		m.ends.crashed = true
 		m.run.stuck = true
 	case m.Client != nil:
 		if e.Kind != Succeeded {
-			m.violate(OracleExit, e.How, e)
+			m.violate(userprograms.Exit, e.How, e)
 			m.run.stuck = true
 		}
 	case e.Kind == Killed:
 		m.ends.crashed = true
-		m.violate(world.OracleCrash, e.How, e)
+		m.violate(checker.Crash, e.How, e)
 	case e.Kind == Aborted || e.Kind == Broke:
 		excused := e.Kind == Aborted && m.DiskIsBad()
-		if !found.Excuses(world.OracleCrash, diskFailed, excused) {
+		if !found.Excuses(checker.Crash, userprograms.DiskFailed, excused) {
 			m.ends.crashed = true
-			m.violate(world.OracleCrash, e.How, e)
+			m.violate(checker.Crash, e.How, e)
 		}
 	}
 }

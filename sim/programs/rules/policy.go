@@ -1,6 +1,10 @@
 package rules
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/lockstep-log/lockstep/checker/userprograms"
+)
 
 // Restart says after which exits of its own a server starts again, as in Compose. The zero value means after all.
 type Restart struct {
@@ -33,7 +37,7 @@ func (m *Machine) StaysDown(e End, policy Restart) bool {
 		return false
 	}
 	if e.IsExit() { // any other end has failed the run already
-		m.violate(OracleExit, fmt.Sprintf("stays down (restart: %v): it %s", policy, e.How), e)
+		m.violate(userprograms.Exit, fmt.Sprintf("stays down (restart: %v): it %s", policy, e.How), e)
 	}
 	m.restarts.held = true
 	m.run.stuck = true

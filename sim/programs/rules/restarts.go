@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker/userprograms"
 	"github.com/lockstep-log/lockstep/sim"
 )
 
@@ -137,11 +138,12 @@ func (m *Machine) reportLoop() {
 	found := m.run.w.Found
 	s := &m.restarts
 	s.held = true
-	if found.Excuses(OracleExit, diskDamaged, m.diskDamaged()) {
+	if found.Excuses(userprograms.Exit, userprograms.DiskDamaged, m.diskDamaged()) {
 		return
 	}
 	found.AsOf(s.loopAt, func() {
-		m.violate(OracleExit, "exits again and again, although the faults are over: "+cmp.Or(s.loop.Reason, "it "+s.loop.How), s.loop)
+		why := cmp.Or(s.loop.Reason, "it "+s.loop.How)
+		m.violate(userprograms.Exit, "exits again and again, although the faults are over: "+why, s.loop)
 	})
 	m.run.stuck = true
 }

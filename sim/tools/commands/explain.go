@@ -131,7 +131,7 @@ func watchTwice(r *sweep.Registry, s schedule.Schedule) (told *story.Story, out 
 // for the next run, but their messages may name the cause.
 func (f *explainFlags) unsteady(c *cobra.Command, r *sweep.Registry, told *story.Story, differs string) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "The run is not deterministic: it differs when it is repeated. (%s)\n  %s\n", sweep.Nondeterminism, strings.ReplaceAll(differs, "\n", "\n  "))
+	fmt.Fprintf(&b, "The run is not deterministic: it differs when it is repeated. (%s)\n  %s\n", checker.Nondeterminism, strings.ReplaceAll(differs, "\n", "\n  "))
 	if r.Difference == nil { // otherwise the difference names its cause
 		b.WriteString("\nSomething outside of the simulation has an effect on it. The usual causes are a clock (time.Now), random numbers,\n" +
 			"the order in which a map is read, goroutines, and variables that outlive a run.\n")
@@ -143,7 +143,7 @@ func (f *explainFlags) unsteady(c *cobra.Command, r *sweep.Registry, told *story
 	if _, err := io.WriteString(c.OutOrStdout(), text); err != nil {
 		return err
 	}
-	told.Violations = append([]checker.Violation{{Oracle: sweep.Nondeterminism, Message: differs}}, told.Violations...)
+	told.Violations = append([]checker.Violation{{Oracle: checker.Nondeterminism, Message: differs}}, told.Violations...)
 	if err := f.pictures.write(told, text); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/known"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
@@ -143,7 +144,7 @@ func lastCauses(name, artefacts, cluster string, args []string) (chosen []*sweep
 		}
 		for n := from; n <= to; n++ {
 			cause := &report.Causes[n-1]
-			if cause.Oracle == sweep.Nondeterminism {
+			if cause.Oracle == checker.Nondeterminism {
 				return nil, BadInputf("%s: cause %d is a run that differs when it is repeated, which cannot be a known failure or a test", name, n)
 			}
 			chosen = append(chosen, cause)

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/runs"
-	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // Listed is an entry in the output of the command list.
@@ -32,7 +32,7 @@ func newList(t *Tool) *cobra.Command {
 				scenarios = append(scenarios, Listed{Name: s.Name, About: s.About, Extra: s.Extra})
 			}
 			for _, o := range r.Oracles() {
-				if !r.Partitions && o.Name == world.OracleCrash {
+				if !r.Partitions && o.Name == checker.Crash {
 					o.Unless = "" // if the program contains the engine, these are the excuses of its nodes
 				}
 				oracles = append(oracles, Listed{Name: o.Name, About: o.Promise()})

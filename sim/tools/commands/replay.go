@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
@@ -66,7 +67,7 @@ func newReplay(r *sweep.Registry) *cobra.Command {
 				return BadInputf("replay: %w", err)
 			}
 			if diverged == nil && out.Passed && r.Unaccepted(out) != "" {
-				addViolation(out, sweep.NothingProven, r.Unaccepted(out))
+				addViolation(out, checker.NothingProven, r.Unaccepted(out))
 			}
 			answer := replayOf(r, path, trace, out, diverged)
 			if asJSON {
@@ -114,7 +115,7 @@ func replayCode(a *replayed) int {
 	switch {
 	case a.Divergence != nil:
 		return Nondeterministic
-	case a.Outcome.Oracle() == sweep.NothingProven:
+	case a.Outcome.Oracle() == checker.NothingProven:
 		return NothingProven
 	case !a.Outcome.Passed:
 		return Violated
@@ -149,7 +150,7 @@ func printReplay(w io.Writer, trace *sweep.Recorded, a *replayed) error {
 	s := &trace.Schedule
 	if a.Equal {
 		fmt.Fprintf(w, "%d events, all equal to the recording\n", a.Events)
-		if a.Outcome.Oracle() == sweep.NothingProven {
+		if a.Outcome.Oracle() == checker.NothingProven {
 			fmt.Fprintln(w, a.Outcome.Violations[0].Message)
 		}
 		fmt.Fprintln(w, sweep.VerdictLine(a.Outcome))

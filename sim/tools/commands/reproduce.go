@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
@@ -18,7 +19,7 @@ func RepeatFailure(f *sweep.Failure) string { return repeatFailure(f, "") }
 func repeatFailure(f *sweep.Failure, file string) string {
 	command := sweep.Command(program(), "run", file)
 	repeat := ""
-	if f.Oracle == sweep.Nondeterminism {
+	if f.Oracle == checker.Nondeterminism {
 		repeat = " --repeat 2"
 	}
 	if f.Schedule != "" {
@@ -51,7 +52,7 @@ func (f *runFlags) reproduce(r *sweep.Registry, out *sweep.Outcome) string {
 		command += seedOptions(r, out.Seed, out.Scenario)
 		remark = otherVersion
 	}
-	if out.Oracle() == sweep.Nondeterminism {
+	if out.Oracle() == checker.Nondeterminism {
 		command += fmt.Sprintf(" --repeat %d", f.repeat)
 	}
 	return command + remark

@@ -227,17 +227,17 @@ func readSchedule(c *cobra.Command, r *sweep.Registry, what, path string) (s sch
 
 // judge repeats the run as often as --repeat demands, and returns the exit code.
 func (f *runFlags) judge(r *sweep.Registry, s schedule.Schedule, out *sweep.Outcome) (int, error) {
-	for i := 1; i < f.repeat && !out.Found(sweep.Hang); i++ { // no other run is possible after one that hangs
+	for i := 1; i < f.repeat && !out.Found(checker.Hang); i++ { // no other run is possible after one that hangs
 		again, err := r.Run(s, sweep.Recording{})
 		if err != nil {
 			return 0, BadInputf("run: %w", err)
 		}
 		if again.Hash != out.Hash {
-			addViolation(out, sweep.Nondeterminism, fmt.Sprintf("the hash was %v in run 1 and %v in run %d", out.Hash, again.Hash, i+1))
+			addViolation(out, checker.Nondeterminism, fmt.Sprintf("the hash was %v in run 1 and %v in run %d", out.Hash, again.Hash, i+1))
 			return Nondeterministic, nil
 		}
 		if how := out.Unlike(again); how != "" {
-			addViolation(out, sweep.Nondeterminism, how)
+			addViolation(out, checker.Nondeterminism, how)
 			return Nondeterministic, nil
 		}
 	}
@@ -247,13 +247,13 @@ func (f *runFlags) judge(r *sweep.Registry, s schedule.Schedule, out *sweep.Outc
 	case !out.Passed:
 		return Violated, nil
 	case out.MissedStep(&s) != "":
-		addViolation(out, sweep.NothingProven, out.MissedStep(&s))
+		addViolation(out, checker.NothingProven, out.MissedStep(&s))
 		return NothingProven, nil
 	case out.Ops.OK == 0 && out.Unrecoverable == "":
-		addViolation(out, sweep.NothingProven, "no operation succeeded")
+		addViolation(out, checker.NothingProven, "no operation succeeded")
 		return NothingProven, nil
 	case f.untested(r, &s, out) != "":
-		addViolation(out, sweep.NothingProven, f.untested(r, &s, out))
+		addViolation(out, checker.NothingProven, f.untested(r, &s, out))
 		return NothingProven, nil
 	default:
 		return Passed, nil

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/version"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/tools/commands"
@@ -128,7 +129,7 @@ func runUsual(t *testing.T, r *Tool) {
 func explain(t *testing.T, r *Tool, s schedule.Schedule, out *sweep.Outcome) string {
 	t.Helper()
 	var text, errs strings.Builder
-	if out.Found(sweep.Hang) || strings.HasPrefix(out.Violations[0].Message, "panic: ") {
+	if out.Found(checker.Hang) || strings.HasPrefix(out.Violations[0].Message, "panic: ") {
 		// The run has ended in the middle, so there is nothing more to tell than the outcome.
 		if err := sweep.Text(&text, s, out, false); err != nil {
 			t.Error(err)

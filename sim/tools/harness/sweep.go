@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/tools/commands"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
@@ -97,14 +98,14 @@ func smallest(t *testing.T, r *Tool, dir string, f *sweep.Failure) string {
 	if sweep.BaseScenario(f.Scenario) != f.Scenario {
 		options = append(options, "--scenario", f.Scenario)
 	}
-	if f.Oracle == sweep.Nondeterminism {
+	if f.Oracle == checker.Nondeterminism {
 		text := fmt.Sprintf("%s differs when it is repeated (nondeterminism): %s", seed, f.Message)
 		if r.Difference == nil {
 			text += "\nThe usual causes are a clock (time.Now) in Apply, random numbers, the order of a map, a select with several ready cases, and variables that outlive a run."
 		}
 		return text
 	}
-	if slices.Contains([]string{sweep.Crash, sweep.Hang, sweep.Memory}, f.Oracle) {
+	if slices.Contains([]string{checker.Crash, checker.Hang, checker.Memory}, f.Oracle) {
 		// Each run of a search would end its process or take long. The report has the stack.
 		b, err := os.ReadFile(filepath.Join(filepath.Dir(f.Schedule), "report.txt"))
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 )
@@ -21,7 +22,7 @@ func (s *Sweep) audited(job Job) bool {
 }
 
 // audit repeats a run that passed, in the same worker. If the second run is different, that counts as
-// a failure (Nondeterminism).
+// a failure (checker.Nondeterminism).
 func (s *Sweep) audit(ctx context.Context, p *process, f *finished) (alive bool) {
 	again, alive, err := p.ask(ctx, request{Job: f.job})
 	if err != nil {
@@ -56,13 +57,13 @@ func failAsNondeterministic(f *finished, how string) {
 		how += fmt.Sprintf("; the first run failed with %q", f.out.Violations[0].Message)
 	}
 	f.out.Passed = false
-	f.out.Violations = append([]Violation{{Oracle: Nondeterminism, Message: how}}, f.out.Violations...)
+	f.out.Violations = append([]Violation{{Oracle: checker.Nondeterminism, Message: how}}, f.out.Violations...)
 }
 
 // Nondeterministic returns the number of runs that were different when they were repeated.
 func (r *Report) Nondeterministic() (n int) {
 	for _, f := range r.Failures {
-		if f.Oracle == Nondeterminism {
+		if f.Oracle == checker.Nondeterminism {
 			n++
 		}
 	}
@@ -82,7 +83,7 @@ func (s *Sweep) addDivergence(ctx context.Context, p *process, f *finished) (ali
 		if out, alive, err = p.ask(ctx, request{Job: f.job, Replay: trace}); err != nil || !alive {
 			break
 		}
-		if out.Oracle() == Nondeterminism {
+		if out.Oracle() == checker.Nondeterminism {
 			f.out.Violations[0].Message += "; " + out.Violations[0].Message
 			break
 		}
@@ -138,7 +139,7 @@ func (o *Outcome) Unlike(again *Outcome) string {
 }
 
 // replayed repeats the run that a trace file has recorded. If an event differs, the outcome is a
-// Nondeterminism violation whose message describes the first such event.
+// checker.Nondeterminism violation whose message describes the first such event.
 func (r *Registry) replayed(job Job, path string) (*Outcome, error) {
 	trace, err := OpenTrace(path)
 	if err != nil {
@@ -148,7 +149,7 @@ func (r *Registry) replayed(job Job, path string) (*Outcome, error) {
 	if d == nil || err != nil {
 		return out, err
 	}
-	return died(job, Nondeterminism, r.differs(d)), nil
+	return died(job, checker.Nondeterminism, r.differs(d)), nil
 }
 
 func eventText(e *sim.Event) string {

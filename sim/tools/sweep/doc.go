@@ -25,8 +25,8 @@
 //
 //   - A process runs one simulation at a time. Parallel runs are made in
 //     worker processes, which are this binary, started with the command "worker".
-//   - If a run panics, hangs or uses too much memory, the seed fails with the oracle name Crash,
-//     Hang or Memory, and the sweep continues, if necessary with a new worker.
+//   - If a run panics, hangs or uses too much memory, the seed fails with the oracle name checker.Crash,
+//     checker.Hang or checker.Memory, and the sweep continues, if necessary with a new worker.
 //   - A run hangs if it records no event for some seconds of real time, if its simulated time
 //     stands still for minutes, or if it exceeds Budget.Wall.
 //     In the first case its outcome has the stack.

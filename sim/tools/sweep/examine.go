@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lockstep-log/lockstep/checker"
 )
 
 // UsualShrinkShare is the share of a sweep's time that sim sweep lets shrinking take, in millionths.
@@ -166,7 +168,7 @@ func (e *examination) next(free int) *task {
 // slow reports whether the runs of a part do not end or do not repeat, so that a sweep leaves them alone.
 func (p *part) slow() bool {
 	v := p.runs[0].violation()
-	return slices.Contains([]string{Hang, Memory, Nondeterminism}, v.Oracle) || strings.HasPrefix(v.Message, workerDied)
+	return slices.Contains([]string{checker.Hang, checker.Memory, checker.Nondeterminism}, v.Oracle) || strings.HasPrefix(v.Message, workerDied)
 }
 
 // tasksOf returns what could be done next for a part. Only one of its runs is shrunk at a time.

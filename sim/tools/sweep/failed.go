@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/known"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 )
@@ -65,7 +66,7 @@ func (r *Report) addShown(job Job, o *Outcome) {
 		f.Run = *o.shown
 	}
 	// The other violations of a run that differs when it is repeated may not happen again.
-	if o.Oracle() == Nondeterminism || (o.shown == nil && len(o.Violations) > 0) {
+	if o.Oracle() == checker.Nondeterminism || (o.shown == nil && len(o.Violations) > 0) {
 		f.Violations = []known.Violation{o.Violations[0].shown()}
 	}
 	if len(f.Violations) == 0 {
@@ -113,7 +114,7 @@ func (r *Report) Judge(list known.List) {
 	judge := func(run *known.Run) {
 		for i := range run.Violations {
 			switch v := &run.Violations[i]; {
-			case v.Oracle == Nondeterminism || same[v.Known]:
+			case v.Oracle == checker.Nondeterminism || same[v.Known]:
 			case v.Known == "": // the other patterns have seen more of the run than the report has
 				v.Known = changed.Match(run, i)
 			default:

@@ -15,36 +15,9 @@ import (
 	"github.com/lockstep-log/lockstep/sim/tools/story"
 )
 
-// These are names of failures that no oracle reports, such as a run that never ends. In
-// Violation.Oracle, they take the place of an oracle's name.
-const (
-	Crash  = "crash"  // the run panicked, or its worker process died
-	Hang   = "hang"   // the run would not end, or took longer than its budget of real time
-	Memory = "memory" // the worker process exceeded its memory budget
-	// NothingProven means that no operation succeeded, so the oracles had nothing to check.
-	NothingProven = "nothing-proven"
-	// Nondeterminism means that two runs of the same schedule had different traces.
-	Nondeterminism = "nondeterminism"
-	// Unrecoverable is not a failure. It means that no correct system could have recovered. If it
-	// is given to Shrink as the oracle, Shrink looks for a small schedule after which recovery is
-	// still impossible.
-	Unrecoverable = "unrecoverable"
-)
-
-var (
-	_ = runs.Declare(runs.Unmeasured, checker.Oracle{
-		Name: Memory, About: "a run does not exceed its memory limit (sweep --worker-memory)",
-		Meaning: "The run needed too much memory.",
-	})
-	_ = runs.Declare(runs.Unmeasured, checker.Oracle{
-		Name: Nondeterminism, About: "the same schedule gives the same hash when it is repeated (run --repeat, sweep --audit)",
-		Meaning: "Two runs of the same schedule were different.",
-	})
-	_ = runs.Declare(runs.Unmeasured, checker.Oracle{
-		Name: NothingProven, About: "at least one operation succeeded",
-		Meaning: "No operation succeeded, so the run has proven nothing.",
-	})
-)
+// Unrecoverable is not a failure. It means that no correct system could have recovered. If it is given to Shrink as the
+// oracle, Shrink looks for a small schedule after which recovery is still impossible.
+const Unrecoverable = "unrecoverable"
 
 // Outcome is the result of a run. `sim run --json` prints it, and workers send it to their
 // sweep.

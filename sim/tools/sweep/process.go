@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/sim/timeline"
 )
@@ -165,16 +166,16 @@ func (p *process) ask(ctx context.Context, req request) (out *Outcome, alive boo
 			_, memory := processes.Of(p.cmd.Process.Pid)
 			if memory > p.budget.MemoryBytes {
 				p.kill()
-				return died(req.Job, Memory, fmt.Sprintf("the worker used more than its budget of %d MiB", p.budget.MemoryBytes>>20)), false, nil
+				return died(req.Job, checker.Memory, fmt.Sprintf("the worker used more than its budget of %d MiB", p.budget.MemoryBytes>>20)), false, nil
 			}
 		case <-look:
 			if stall.Look() >= p.patience {
 				p.kill()
-				return died(req.Job, Hang, fmt.Sprintf("the run stands still: no simulated time has passed for %v of real time", p.patience)), false, nil
+				return died(req.Job, checker.Hang, fmt.Sprintf("the run stands still: no simulated time has passed for %v of real time", p.patience)), false, nil
 			}
 		case <-late:
 			p.kill()
-			return died(req.Job, Hang, fmt.Sprintf("no result after %v", p.budget.Wall)), false, nil
+			return died(req.Job, checker.Hang, fmt.Sprintf("no result after %v", p.budget.Wall)), false, nil
 		case <-ctx.Done():
 			p.kill()
 			return nil, false, ctx.Err()
@@ -188,7 +189,7 @@ const workerDied = "the worker died: "
 // dead returns the outcome of the run in which the worker died.
 func (p *process) dead(job Job) *Outcome {
 	p.retire()
-	out := died(job, Crash, workerDied+p.causeOfDeath())
+	out := died(job, checker.Crash, workerDied+p.causeOfDeath())
 	out.Timeline = []timeline.Note{{Text: "the worker's output on stderr:\n" + p.stderr.String()}}
 	return out
 }

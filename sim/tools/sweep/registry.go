@@ -133,7 +133,7 @@ func (r *Registry) Usual() []string {
 func (r *Registry) Oracles() []checker.Oracle {
 	all := slices.Clone(r.Checks)
 	for _, o := range checker.AllOracles() {
-		if slices.Contains([]string{Crash, Hang, Memory, NothingProven, Nondeterminism}, o.Name) &&
+		if slices.Contains([]string{checker.Crash, checker.Hang, checker.Memory, checker.NothingProven, checker.Nondeterminism}, o.Name) &&
 			!slices.ContainsFunc(r.Checks, func(own checker.Oracle) bool { return own.Name == o.Name }) {
 			all = append(all, o)
 		}

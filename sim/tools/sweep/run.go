@@ -26,7 +26,7 @@ type Recording struct {
 
 // Run runs a schedule in this process. It returns an error if the schedule is not valid or a file
 // cannot be written. A panic in the run is not an error: the outcome then has a violation of the
-// oracle Crash. If the run hangs, the outcome has a violation of the oracle Hang. This process can
+// oracle checker.Crash. If the run hangs, the outcome has a violation of the oracle checker.Hang. This process can
 // then do no further runs.
 func (r *Registry) Run(s schedule.Schedule, rec Recording) (*Outcome, error) {
 	_, out, err := r.recorded(s, rec, r.Options)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/checker/excuse"
 )
 
@@ -83,7 +84,7 @@ func TestOnlyAClearlyWeakOracleFailsASweep(t *testing.T) {
 func TestPagesShowSharesAndCosts(t *testing.T) {
 	r := excusedSweep(200, Shard{}, "mixed", 1000, false)
 	r.addVerdict(Verdict{Name: "rest"})
-	r.addVerdict(Verdict{Name: Memory})
+	r.addVerdict(Verdict{Name: checker.Memory})
 	var pages bytes.Buffer
 	if err := errors.Join(r.WriteMarkdown(&pages), r.WriteHTML(&pages)); err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/tools/story"
 )
@@ -190,7 +191,7 @@ func (s *search) first(ctx context.Context, original schedule.Schedule) error {
 	if s.found.Signature.Oracle == "" {
 		return fmt.Errorf("%w the oracle %s, but fails %s", ErrPasses, s.Oracle, all[0].Oracle)
 	}
-	if s.found.Signature.Oracle != Hang {
+	if s.found.Signature.Oracle != checker.Hang {
 		s.crew.limitWall(max(candidateFactor*time.Since(began), leastCandidateLimit))
 	}
 	s.known = o.KnownNames()
@@ -270,7 +271,7 @@ func (s *search) verify(ctx context.Context, best schedule.Schedule, needed bool
 	var hash Hash
 	for i := range 2 {
 		s.crew.retire()
-		if s.crew.watch = i > 0; s.crew.watch && s.kept.Oracle != Hang {
+		if s.crew.watch = i > 0; s.crew.watch && s.kept.Oracle != checker.Hang {
 			s.crew.pool.Budget = s.Pool.Budget // a story takes longer than a run
 		}
 		outs, err := s.crew.run(ctx, []schedule.Schedule{best})

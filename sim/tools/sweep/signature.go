@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim/known"
 	"github.com/lockstep-log/lockstep/sim/runs"
@@ -40,7 +41,7 @@ func groupOf(v *known.Violation) Signature {
 	if blamed(v) == nil || !crashed.MatchString(line) {
 		return signatureOf(v)
 	}
-	return Signature{Crash, runtimeError.ReplaceAllString(anyReport(line), "panic: runtime error") + whereOf(v)}
+	return Signature{checker.Crash, runtimeError.ReplaceAllString(anyReport(line), "panic: runtime error") + whereOf(v)}
 }
 
 // anyReport replaces by # whatever an oracle has put between the machine and its crash.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/internal/stack"
 	"github.com/lockstep-log/lockstep/sim"
@@ -155,10 +156,10 @@ const simulation = "github.com/lockstep-log/lockstep/sim/tools/sweep.(*Registry)
 // simulate makes a run on a goroutine of its own.
 func (r *Registry) simulate(s schedule.Schedule, options runs.Options, ended chan<- ending) {
 	job := Job{s.Scenario, s.Seed}
-	e := ending{out: died(job, Crash, "the run ended its goroutine, for example with t.FailNow")}
+	e := ending{out: died(job, checker.Crash, "the run ended its goroutine, for example with t.FailNow")}
 	defer func() {
 		if v := recover(); v != nil {
-			e = ending{out: died(job, Crash, fmt.Sprintf("panic: %v", v))}
+			e = ending{out: died(job, checker.Crash, fmt.Sprintf("panic: %v", v))}
 			e.out.Violations[0].Details = stack.Of(stack.Recovered(v))
 			r.judgeUnended(&s, e.out)
 		}
@@ -176,7 +177,7 @@ func (r *Registry) simulate(s schedule.Schedule, options runs.Options, ended cha
 
 // hung returns the outcome of a run that does not continue after the event `last`.
 func hung(job Job, limit time.Duration, last *sim.Event, where string) *Outcome {
-	out := died(job, Hang, fmt.Sprintf("the run stands still: nothing has happened for %v of real time", limit))
+	out := died(job, checker.Hang, fmt.Sprintf("the run stands still: nothing has happened for %v of real time", limit))
 	v := &out.Violations[0]
 	v.AtNs, v.Details = last.At, "It is in this code:\n"+where
 	if last.Seq != 0 {

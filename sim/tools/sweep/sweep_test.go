@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/scenarios"
 	"github.com/lockstep-log/lockstep/sim/cluster"
@@ -160,13 +161,13 @@ func TestSweepContinuesAfterWorkersDie(t *testing.T) {
 		seed            uint64
 		oracle, message string
 	}{
-		{3, Crash, "the worker died: panic: seed three"},
-		{4, Crash, "the worker died: fatal error: stack overflow"},
-		{5, Hang, "no result after 5s"},
-		{6, Memory, "the worker used more than its budget of 150 MiB"},
-		{7, Crash, "the worker died: signal: killed"},
+		{3, checker.Crash, "the worker died: panic: seed three"},
+		{4, checker.Crash, "the worker died: fatal error: stack overflow"},
+		{5, checker.Hang, "no result after 5s"},
+		{6, checker.Memory, "the worker used more than its budget of 150 MiB"},
+		{7, checker.Crash, "the worker died: signal: killed"},
 		{8, "lost-write", "value <a> & \"b\""},
-		{9, Nondeterminism, ""},
+		{9, checker.Nondeterminism, ""},
 	}
 	for i, w := range want {
 		f := r.Failures[i]

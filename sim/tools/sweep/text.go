@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/timeline"
 	"github.com/lockstep-log/lockstep/sim/tools/story"
@@ -68,9 +69,9 @@ func VerdictLine(o *Outcome) string {
 		return fmt.Sprintf("PASS seed=%d hash=%v with the expected violation of %s: %s", o.Seed, o.Hash, o.Expected[0].Oracle, Brief(o.Expected[0].Message))
 	case o.Passed:
 		return fmt.Sprintf("PASS seed=%d hash=%v", o.Seed, o.Hash)
-	case o.Oracle() == NothingProven && strings.HasPrefix(o.Violations[0].Message, notProven):
+	case o.Oracle() == checker.NothingProven && strings.HasPrefix(o.Violations[0].Message, notProven):
 		return fmt.Sprintf("NOTHING PROVEN seed=%d hash=%v", o.Seed, o.Hash)
-	case o.Oracle() == NothingProven && strings.HasPrefix(o.Violations[0].Message, "faults["): // see MissedStep
+	case o.Oracle() == checker.NothingProven && strings.HasPrefix(o.Violations[0].Message, "faults["): // see MissedStep
 		return fmt.Sprintf("NOTHING PROVEN seed=%d: the step of the saved failure did not come", o.Seed)
 	}
 	return fmt.Sprintf("FAIL seed=%d oracle=%s", o.Seed, o.Oracle())

@@ -159,7 +159,7 @@ func TestABugIsFoundAfterTheClientsHaveChangedTheirChoices(t *testing.T) {
 func TestOnlyASavedFailureNeedsItsStep(t *testing.T) {
 	s := measuredShop(t, 1)
 	o := &Outcome{Passed: true, Missed: []string{"faults[0], reset at 1s, was never injected"}}
-	failed := &Outcome{Violations: []Violation{{Oracle: NothingProven, Message: o.MissedStep(&s)}}}
+	failed := &Outcome{Violations: []Violation{{Oracle: checker.NothingProven, Message: o.MissedStep(&s)}}}
 	if line := VerdictLine(failed); !strings.HasPrefix(line, "NOTHING PROVEN") {
 		t.Errorf("the verdict is %q", line)
 	}
@@ -173,9 +173,9 @@ func TestAPanicIsRecognizedWhicheverOracleReportsIt(t *testing.T) {
 	in := func(function string) string {
 		return "goroutine 1 [running]:\nmain." + function + "()\n\t/src/main.go:11 +0x1d\n"
 	}
-	crash := Violation{Oracle: Crash, Message: "db has crashed: panic: lost", Details: in("save")}
+	crash := Violation{Oracle: checker.Crash, Message: "db has crashed: panic: lost", Details: in("save")}
 	loop := Violation{Oracle: "exit", Message: "db exits again and again: it has crashed: panic: lost", Details: in("save")}
-	renamed := Violation{Oracle: Crash, Message: crash.Message, Details: in("store")}
+	renamed := Violation{Oracle: checker.Crash, Message: crash.Message, Details: in("store")}
 	if cause := (Cause{Signature: SignatureOf(crash)}); !cause.Has(crash) || !cause.Has(loop) || cause.Has(renamed) {
 		t.Error("a cause must have exactly the panics with its stack")
 	}
@@ -186,11 +186,11 @@ func TestAPanicIsRecognizedWhicheverOracleReportsIt(t *testing.T) {
 
 func TestAKnownPanicElsewhereIsNamedAndDoesNotFailAFix(t *testing.T) {
 	v := shopVersion(func(_ *schedule.Schedule, r *runs.Result) {
-		r.Fail(checker.Violation{Oracle: Crash, Message: "db has crashed: panic: full", Details: "goroutine 1 [running]:\nmain.grow()\n\t/src/main.go:11 +0x1d\n"})
+		r.Fail(checker.Violation{Oracle: checker.Crash, Message: "db has crashed: panic: full", Details: "goroutine 1 [running]:\nmain.grow()\n\t/src/main.go:11 +0x1d\n"})
 	}).verifier()
 	v.Registry.Known = known.List{{Name: "full", Pattern: known.Pattern{Stack: []known.Text{{Words: "grow"}}}}}
 	saved := measuredShop(t, 1)
-	saved.Failure = schedule.Failure{Oracle: Crash, Message: "db has crashed: panic: lost"}
+	saved.Failure = schedule.Failure{Oracle: checker.Crash, Message: "db has crashed: panic: lost"}
 	wantAnswer(t.Context(), t, v, saved, Passes, "other bugs: full")
 }
 

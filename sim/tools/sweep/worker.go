@@ -8,6 +8,7 @@ import (
 	"io"
 	"runtime"
 
+	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/processes"
 	"github.com/lockstep-log/lockstep/sim/known"
 	"github.com/lockstep-log/lockstep/sim/schedule"
@@ -126,7 +127,7 @@ func (r *Registry) answer(req request) reply {
 		_, out, err = r.Watch(s, Recording{})
 	} else if out, err = r.Run(s, Recording{}); err != nil && !req.Strict {
 		// The scenario has made an invalid schedule. This counts as a failure of the seed.
-		out, err = died(req.Job, Crash, err.Error()), nil
+		out, err = died(req.Job, checker.Crash, err.Error()), nil
 	}
 	if err != nil {
 		return reply{Error: err.Error()}

@@ -1,4 +1,4 @@
-package expected
+package linearizable
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 )
 
 // addRead notes what a read has returned. A log only grows, so of any two reads, one is the beginning of the other.
-func (of *object) addRead(o *op, values []string) {
+func (of *object) addRead(o *Op, values []string) {
 	o.values = values
 	switch {
 	case of.diverges != nil:
@@ -42,7 +42,7 @@ func judgeLog(of *object) *finding {
 		return &finding{
 			title: "two reads of a log contradict each other",
 			text:  fmt.Sprintf("At index %d of %s, the first has %s, and the second %s", at, span.Quote(of.name), span.Quote(known[at]), span.Quote(o.values[at])),
-			last:  o, with: []*op{of.longest, of.appendOf(known[at]), of.appendOf(o.values[at])},
+			last:  o, with: []*Op{of.longest, of.appendOf(known[at]), of.appendOf(o.values[at])},
 		}
 	}
 	index := map[string]int{} // where each value first stands
@@ -56,11 +56,11 @@ func judgeLog(of *object) *finding {
 		return f
 	}
 	// The longest read tells the contents, so the state is only a length.
-	last, certain := unordered(slices.DeleteFunc(slices.Clone(of.ops), func(o *op) bool {
+	last, certain := unordered(slices.DeleteFunc(slices.Clone(of.ops), func(o *Op) bool {
 		_, seen := index[o.value]
 		return !o.ok() && (o.outcome == checker.Failed || !o.writes() || !seen)
-	}), func(s state, o *op) (state, bool) {
-		if o.verb == read {
+	}), func(s state, o *Op) (state, bool) {
+		if o.verb == Read {
 			return s, s.length == len(o.values)
 		}
 		s.length++
@@ -72,22 +72,22 @@ func judgeLog(of *object) *finding {
 	return of.disorder(last, index).unless(!certain)
 }
 
-func (of *object) appendOf(value string) *op {
-	return of.latest(func(o *op) bool { return o.verb == add && o.value == value })
+func (of *object) appendOf(value string) *Op {
+	return of.latest(func(o *Op) bool { return o.verb == Append && o.value == value })
 }
 
 // lost looks for a read that lacks a value whose append had succeeded before the read began.
 func (of *object) lost(index map[string]int) *finding {
 	for _, r := range of.ops {
-		if r.verb != read || !r.ok() {
+		if r.verb != Read || !r.ok() {
 			continue
 		}
-		var missing []*op
+		var missing []*Op
 		for _, o := range of.ops {
 			if o == r {
 				break
 			}
-			if o.verb == add && o.ret < r.call {
+			if o.verb == Append && o.ret < r.call {
 				if at, seen := index[o.value]; !seen || at >= len(r.values) {
 					missing = append(missing, o)
 				}
@@ -108,7 +108,7 @@ func (of *object) lost(index map[string]int) *finding {
 func (of *object) surplus() *finding {
 	appends, found := map[string]int{}, map[string]int{}
 	for _, o := range of.ops {
-		if o.verb == add && o.outcome != checker.Failed {
+		if o.verb == Append && o.outcome != checker.Failed {
 			appends[o.value]++
 		}
 	}
@@ -119,8 +119,8 @@ func (of *object) surplus() *finding {
 		f := &finding{
 			title: "a log has a value that no append explains",
 			text:  fmt.Sprintf("%s has %s at index %d", span.Quote(of.name), span.Quote(value), at),
-			last:  of.ops[slices.IndexFunc(of.ops, func(o *op) bool { return len(o.values) > at })],
-			with:  []*op{of.appendOf(value)},
+			last:  of.ops[slices.IndexFunc(of.ops, func(o *Op) bool { return len(o.values) > at })],
+			with:  []*Op{of.appendOf(value)},
 		}
 		if appends[value] > 0 {
 			f.title = "a log has a value more often than it was appended"
@@ -133,27 +133,27 @@ func (of *object) surplus() *finding {
 
 // disorder names the operations that speak against the answer of last: an append that began after it, but stands before
 // it in the log, and an earlier read that has seen more.
-func (of *object) disorder(last *op, index map[string]int) *finding {
+func (of *object) disorder(last *Op, index map[string]int) *finding {
 	before, seen := index[last.value] // how many values the log had when last took effect
-	if last.verb == read {
+	if last.verb == Read {
 		before = len(last.values)
 	} else if !seen {
 		before = len(of.longest.values)
 	}
-	later := of.latest(func(o *op) bool {
+	later := of.latest(func(o *Op) bool {
 		at, seen := index[o.value]
-		return o.verb == add && o.outcome != checker.Failed && seen && at < before && o.call > last.ret
+		return o.verb == Append && o.outcome != checker.Failed && seen && at < before && o.call > last.ret
 	})
-	longer := of.latest(func(o *op) bool { return o.ret < last.call && len(o.values) > before })
+	longer := of.latest(func(o *Op) bool { return o.ret < last.call && len(o.values) > before })
 	f := &finding{
 		title: "a log has an order that contradicts the times of the operations",
 		text:  fmt.Sprintf("No order of the operations on %s explains these", span.Quote(of.name)),
-		last:  last, with: []*op{later, longer},
+		last:  last, with: []*Op{later, longer},
 	}
 	if later != nil {
 		f.text = fmt.Sprintf("%s has %s at index %d, too early for the time of its append", span.Quote(of.name), span.Quote(later.value), index[later.value])
 	}
-	if last.verb == add {
+	if last.verb == Append {
 		f.with = append(f.with, of.longest)
 	}
 	return f

@@ -1,4 +1,4 @@
-package expected
+package linearizable
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ type state struct {
 }
 
 // step returns the state after an operation, and whether the operation is possible.
-type step func(state, *op) (state, bool)
+type step func(state, *Op) (state, bool)
 
 // window is how many answers are explained at a time. Porcupine's memory grows with the square of the operations.
 const window = 500
@@ -34,10 +34,10 @@ const mostWork = 30_000_000
 //
 // It goes through the answers window by window, and keeps the older part of each order that it finds. That choice may
 // be wrong. It then takes back more and more of it, and only a search from the beginning condemns an answer.
-func unordered(ops []*op, next step) (first *op, certain bool) {
-	answered := slices.DeleteFunc(slices.Clone(ops), func(o *op) bool { return !o.ok() })
-	slices.SortFunc(answered, func(a, b *op) int { return cmp.Compare(a.ret, b.ret) })
-	var kept []*op
+func unordered(ops []*Op, next step) (first *Op, certain bool) {
+	answered := slices.DeleteFunc(slices.Clone(ops), func(o *Op) bool { return !o.ok() })
+	slices.SortFunc(answered, func(a, b *Op) int { return cmp.Compare(a.ret, b.ret) })
+	var kept []*Op
 	for done := 0; done < len(answered); {
 		last := min(done+window, len(answered)) - 1
 		order, result := search(ops, kept, next, answered[last].ret)
@@ -61,17 +61,18 @@ func unordered(ops []*op, next step) (first *op, certain bool) {
 
 // search continues the order kept, so that it explains all answers up to the time until. Operations that have no answer
 // by then may be missing in the result: an extra operation marks that time, and after it anything is possible.
-func search(ops, kept []*op, next step, until int64) ([]*op, porcupine.CheckResult) {
-	from, placed := state{}, make(map[*op]bool, len(kept))
+func search(ops, kept []*Op, next step, until int64) ([]*Op, porcupine.CheckResult) {
+	from := state{}
+	placed := make(map[*Op]bool, len(kept))
 	for _, o := range kept {
 		from, _ = next(from, o)
 		placed[o] = true
 	}
-	all := []porcupine.Operation{{Input: (*op)(nil), Call: until + 1, Return: until + 1}}
+	all := []porcupine.Operation{{Input: (*Op)(nil), Call: until + 1, Return: until + 1}}
 	for _, o := range ops {
 		switch {
 		case o.call > until, placed[o]:
-		case o.verb == put && !o.ok(): // see stepRegister
+		case o.verb == Put && !o.ok(): // see stepRegister
 			all = append(all, porcupine.Operation{Input: o, Call: o.call, Return: o.call})
 		default:
 			all = append(all, porcupine.Operation{Input: o, Call: o.call, Return: o.ret})
@@ -81,7 +82,9 @@ func search(ops, kept []*op, next step, until int64) ([]*op, porcupine.CheckResu
 	result, info := porcupine.CheckOperationsVerbose(porcupine.Model{
 		Init: func() any { return from },
 		Step: func(before, input, _ any) (bool, any) {
-			s, o, possible := before.(state), input.(*op), true
+			s := before.(state)
+			o := input.(*Op)
+			possible := true
 			switch work++; {
 			case work > mostWork:
 				return false, nil
@@ -107,12 +110,12 @@ func search(ops, kept []*op, next step, until int64) ([]*op, porcupine.CheckResu
 	case result != porcupine.Ok:
 		return nil, result
 	}
-	var order []*op
+	var order []*Op
 	for _, i := range info.PartialLinearizations()[0][0] {
 		if i == 0 {
 			break
 		}
-		order = append(order, all[i].Input.(*op))
+		order = append(order, all[i].Input.(*Op))
 	}
 	return order, result
 }

@@ -1,4 +1,4 @@
-package expected
+package linearizable
 
 import (
 	"fmt"
@@ -23,10 +23,11 @@ type load struct {
 }
 
 // record returns the history of a load on a server that is correct, except for the wrong answers.
-func (l load) record(seed uint64) *history {
-	draw, h := sim.NewRand(seed, "load", 0), &history{}
+func (l load) record(seed uint64) *History {
+	draw := sim.NewRand(seed, "load", 0)
+	h := &History{}
 	type request struct {
-		*op
+		*Op
 		done, refused bool
 		answer        []string
 	}
@@ -35,11 +36,11 @@ func (l load) record(seed uint64) *history {
 	execute := func(r *request) {
 		r.done = true
 		switch {
-		case r.verb == get:
+		case r.verb == Get:
 			r.answer = []string{register}
-		case r.verb == read:
+		case r.verb == Read:
 			r.answer = slices.Clone(contents)
-		case r.verb == swap && r.old != register:
+		case r.verb == Swap && r.old != register:
 			r.refused = true
 		default:
 			contents, register = append(contents, r.value), r.value
@@ -54,16 +55,16 @@ func (l load) record(seed uint64) *history {
 			execute(late[0])
 			late = late[1:]
 		case r == nil:
-			words := [][]string{{put, "k", value()}, {get, "k"}, {swap, "k", register, value()}}[draw.Pick(3)]
+			words := [][]string{{Put, "k", value()}, {Get, "k"}, {Swap, "k", register, value()}}[draw.Pick(3)]
 			if l.log {
-				if words = []string{add, "k", value()}; draw.Chance(1, uint64(2+l.ops/50)) {
-					words = []string{read, "k"}
+				if words = []string{Append, "k", value()}; draw.Chance(1, uint64(2+l.ops/50)) {
+					words = []string{Read, "k"}
 				}
 			}
-			open[c] = &request{op: h.begin(words[0], words[1:], 1, 0)}
+			open[c] = &request{Op: h.Begin(words[0], words[1:], 1, 0)}
 			begun++
 		case draw.Chance(1, 20):
-			if h.end(r.op, checker.Unknown, nil, 0); !r.done && draw.Chance(1, 2) {
+			if h.End(r.Op, checker.Unknown, nil, 0); !r.done && draw.Chance(1, 2) {
 				late = append(late, r)
 			}
 			open[c] = nil
@@ -78,7 +79,7 @@ func (l load) record(seed uint64) *history {
 					r.answer = r.answer[:draw.Pick(len(r.answer)+1)]
 				}
 			}
-			h.end(r.op, map[bool]checker.Outcome{false: checker.OK, true: checker.Failed}[r.refused], r.answer, 0)
+			h.End(r.Op, map[bool]checker.Outcome{false: checker.OK, true: checker.Failed}[r.refused], r.answer, 0)
 			open[c] = nil
 		}
 	}
@@ -106,14 +107,15 @@ func plainly(of *object) bool {
 	return porcupine.CheckOperations(porcupine.Model{
 		Init: func() any { return "" },
 		Step: func(state, input, _ any) (bool, any) {
-			switch s, o := state.(string), input.(*op); {
-			case o.verb == get:
+			s := state.(string)
+			switch o := input.(*Op); {
+			case o.verb == Get:
 				return s == o.value, s
-			case o.verb == read:
+			case o.verb == Read:
 				return slices.Equal(strings.Fields(s), o.values), s
-			case o.verb == add:
+			case o.verb == Append:
 				return true, s + " " + o.value
-			case o.verb == swap && s != o.old:
+			case o.verb == Swap && s != o.old:
 				return !o.ok(), s
 			default:
 				return true, o.value
@@ -155,8 +157,8 @@ func TestLongHistoriesAreDecided(t *testing.T) {
 
 func TestALateWrongAnswerIsNamed(t *testing.T) {
 	of := load{ops: 3000, clients: 4, values: 1 << 30}.record(1).objects[0]
-	first := of.ops[slices.IndexFunc(of.ops, func(o *op) bool { return o.verb == put && o.ok() })]
-	stale := of.latest(func(o *op) bool { return o.verb == get && o.ok() && o.call < of.ops[2800].call })
+	first := of.ops[slices.IndexFunc(of.ops, func(o *Op) bool { return o.verb == Put && o.ok() })]
+	stale := of.latest(func(o *Op) bool { return o.verb == Get && o.ok() && o.call < of.ops[2800].call })
 	stale.value = first.value
 	if f := verdict(of); f == nil || f.last != stale || f.with[0] != first || f.title == notProven {
 		t.Errorf("%+v, want %v and %v", f, first, stale)
@@ -165,15 +167,15 @@ func TestALateWrongAnswerIsNamed(t *testing.T) {
 
 func TestASearchThatGivesUpFailsTheRun(t *testing.T) {
 	shorttest.Skip(t)
-	h := &history{}
-	var puts []*op
+	h := &History{}
+	var puts []*Op
 	for i := range 40 {
-		puts = append(puts, h.begin(put, []string{"k", fmt.Sprint(i)}, 1, 0))
+		puts = append(puts, h.Begin(Put, []string{"k", fmt.Sprint(i)}, 1, 0))
 	}
 	for _, o := range puts {
-		h.end(o, checker.OK, nil, 0)
+		h.End(o, checker.OK, nil, 0)
 	}
-	h.end(h.begin(get, []string{"k"}, 1, 0), checker.OK, []string{"0"}, 0)
+	h.End(h.Begin(Get, []string{"k"}, 1, 0), checker.OK, []string{"0"}, 0)
 	if f := verdict(h.objects[0]); f == nil || f.title != notProven {
 		t.Errorf("%+v", f)
 	}
