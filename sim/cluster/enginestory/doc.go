@@ -1,5 +1,5 @@
 // Package enginestory has the words for a run of the engine's nodes: what their messages and events mean, which event
-// caused which, and which of them explain a violation. Importing it sets story.Engine.
+// caused which, and which of them explain a violation.
 //
 // # Reading order
 //

@@ -21,7 +21,7 @@ import (
 func FromHistory(h *checker.History, found []checker.Violation) *story.Story {
 	s := nodeStory{&story.Story{
 		Seed: h.Meta.Seed, Scenario: h.Meta.Scenario, Groups: h.Groups, Logs: h.Logs,
-		Ops: slices.Clone(h.Ops), Violations: slices.Clone(found),
+		Ops: slices.Clone(h.Ops), Violations: slices.Clone(found), Narrator: Narrator{},
 	}}
 	if !timed(s.Ops) {
 		s.timeByStamps()

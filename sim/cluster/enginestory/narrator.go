@@ -8,10 +8,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim/tools/story"
 )
 
-func init() { story.Engine = narrator{} }
-
-// narrator is the story.Narrator of the engine's nodes.
-type narrator struct{}
+// Narrator is the story.Narrator of the engine's nodes.
+type Narrator struct{}
 
 // nodeStory is the story of a run of the engine's nodes.
 type nodeStory struct{ *story.Story }
@@ -22,22 +20,22 @@ type explanation struct {
 	Story nodeStory
 }
 
-func (narrator) Link(s *story.Story) { nodeStory{s}.link() }
+func (Narrator) Link(s *story.Story) { nodeStory{s}.link() }
 
-func (narrator) Teller(s *story.Story) (func(*story.Event) string, *story.States) {
+func (Narrator) Teller(s *story.Story) (func(*story.Event) string, *story.States) {
 	t := newTeller(nodeStory{s})
 	return t.tell, &t.st.States
 }
 
-func (narrator) Slice(s *story.Story, v *checker.Violation, most int) ([]story.Line, int) {
+func (Narrator) Slice(s *story.Story, v *checker.Violation, most int) ([]story.Line, int) {
 	return nodeStory{s}.slice(v, most)
 }
 
-func (narrator) Promise(s *story.Story, v *checker.Violation) string {
+func (Narrator) Promise(s *story.Story, v *checker.Violation) string {
 	return cmp.Or(meaningOf(v.Oracle), nodeStory{s}.named(v)) + " (" + v.Oracle + ")"
 }
 
-func (narrator) Explain(b *strings.Builder, of *story.Explanation) {
+func (Narrator) Explain(b *strings.Builder, of *story.Explanation) {
 	x := explanation{of, nodeStory{of.Story}}
 	x.violation(b)
 	story.WritePivot(b, of)

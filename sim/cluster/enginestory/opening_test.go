@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/sim/cluster"
+	"github.com/lockstep-log/lockstep/sim/cluster/enginestory"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/tools/story"
@@ -36,7 +37,7 @@ func TestAStoryBeginsWithWhatTheFaultDid(t *testing.T) {
 		s.Disk.JitterNs = 0 // so that a fault 50 µs after a write comes before its sync
 		c.fault.AtNs, c.fault.ForNs, c.fault.Nodes = 200*ms, 300*ms, []uint64{1}
 		s.Faults = []cluster.Fault{c.fault}
-		var recorder story.Recorder
+		recorder := story.Recorder{Narrator: enginestory.Narrator{}}
 		result, err := cluster.Options{}.Run(s, recorder.Observe(runs.Options{}))
 		if err != nil {
 			t.Fatal(err)

@@ -21,7 +21,7 @@ func storyOf(t *testing.T, scenario string) (*story.Story, *cluster.Result) {
 	if i < 0 {
 		t.Fatalf("there is no scenario %q", scenario)
 	}
-	r := story.Recorder{Frame: enginestory.DescribeFrame}
+	r := story.Recorder{Frame: enginestory.DescribeFrame, Narrator: enginestory.Narrator{}}
 	result, err := runs.RunScenario(all[i], cluster.Options{}.Run, all[i].Schedule(1), r.Observe(runs.Options{}))
 	if err != nil {
 		t.Fatal(err)

@@ -25,7 +25,7 @@ import (
 var failedRun = sync.OnceValue(func() *story.Story {
 	all := scenarios.All()
 	s := all[slices.IndexFunc(all, func(s scenarios.Scenario) bool { return s.Name == "suspended-leader-leases" })]
-	r := story.Recorder{Frame: enginestory.DescribeFrame}
+	r := story.Recorder{Frame: enginestory.DescribeFrame, Narrator: enginestory.Narrator{}}
 	result, err := cluster.Options{}.Run(s.Schedule(1), r.Observe(runs.Options{}))
 	if err != nil {
 		panic(err)

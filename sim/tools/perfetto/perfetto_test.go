@@ -33,7 +33,7 @@ var aRun = sync.OnceValues(func() (*story.Story, error) {
 		{AtNs: 4 * second, ForNs: second, Kind: cluster.SlowDisk, Nodes: []uint64{2}, LatencyNs: second / 20},
 		{AtNs: 7 * second, ForNs: second, Kind: cluster.PowerLoss, Role: schedule.RoleLeader},
 	}
-	r := story.Recorder{Frame: enginestory.DescribeFrame}
+	r := story.Recorder{Frame: enginestory.DescribeFrame, Narrator: enginestory.Narrator{}}
 	result, err := cluster.Options{}.Run(s, r.Observe(runs.Options{}))
 	if err != nil {
 		return nil, err
@@ -121,7 +121,8 @@ func small() *story.Story {
 		return story.Event{AtNs: at * us, Kind: kind, Attempt: a}
 	}
 	return &story.Story{
-		Seed: 1 << 63, Scenario: "small", Nodes: []uint64{1, 2}, Clients: 1, EndNs: 100 * us, LoadedNs: 10 * us,
+		Narrator: enginestory.Narrator{},
+		Seed:     1 << 63, Scenario: "small", Nodes: []uint64{1, 2}, Clients: 1, EndNs: 100 * us, LoadedNs: 10 * us,
 		Groups: []checker.Group{{ID: 5, Topic: topic, Members: []checker.Member{{Replica: 101, Node: 1}, {Replica: 102, Node: 2}}}},
 		Events: []story.Event{
 			node(1, checker.Event{Kind: checker.EventRecovered, Node: 1, First: 1}),

@@ -21,13 +21,9 @@ type Narrator interface {
 	Explain(b *strings.Builder, x *Explanation)
 }
 
-// Engine is the Narrator for stories of the engine's nodes. Package enginestory sets it when a program starts. It is no
-// field of Story, because users may put a Story together themselves.
-var Engine Narrator = programs{}
-
 func (s *Story) narrator() Narrator {
-	if s.OfPrograms() {
+	if s.Narrator == nil || s.OfPrograms() {
 		return programs{}
 	}
-	return Engine
+	return s.Narrator
 }

@@ -17,6 +17,8 @@ import (
 type Recorder struct {
 	// Frame describes a frame that one machine sends to another. If it is nil, frames have no description.
 	Frame func([]byte) string
+	// Narrator becomes that of the story.
+	Narrator Narrator
 
 	events   []Event
 	attempts []*runs.Attempt
@@ -116,7 +118,8 @@ func (r *Recorder) message(e sim.Event) {
 // Story returns the story of the run that has ended with this result.
 func (r *Recorder) Story(result *runs.Result) *Story {
 	s := &Story{
-		Seed: result.Seed, Scenario: result.Scenario, LoadedNs: result.LoadedNs, HealedNs: result.HealedNs, EndNs: result.VirtualNs,
+		Narrator: r.Narrator,
+		Seed:     result.Seed, Scenario: result.Scenario, LoadedNs: result.LoadedNs, HealedNs: result.HealedNs, EndNs: result.VirtualNs,
 		Messages: r.messages, DiskOps: r.diskOps, Clocks: r.clocks, Timeline: result.Notes,
 		Violations: slices.Clone(result.Violations), Expected: slices.Clone(result.Expected), Names: result.Names, Settings: result.Settings,
 		watched: r.underWay != nil, losses: r.losses, refused: r.refused, slowPlaces: result.SlowPlaces,

@@ -21,6 +21,9 @@ type Story struct {
 	HealedNs int64 // when the phase with faults ended; 0 if it never did
 	EndNs    int64
 
+	// Narrator knows what the events of nodes mean. A story of programs needs none.
+	Narrator Narrator
+
 	// Events are in the order in which they happened.
 	Events []Event
 	// Messages are in the order in which they were sent.

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/known"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/schedule"
+	"github.com/lockstep-log/lockstep/sim/tools/story"
 )
 
 // Registry describes what a simulator binary can run. It needs Scenarios and Guest. With the other fields, a guest adds
@@ -48,6 +49,8 @@ type Registry struct {
 	// the process of the repeated run, which has stopped at this event.
 	Difference func(*Divergence) string
 
+	// Narrator tells the stories of runs. If it is nil, they have only what the machines show of any guest.
+	Narrator story.Narrator
 	// Frame describes a frame that one machine sends to another.
 	Frame func([]byte) string
 	// Checks has the oracles of the guest, for those who look for their names and meanings.

@@ -36,7 +36,7 @@ func (r *Registry) Run(s schedule.Schedule, rec Recording) (*Outcome, error) {
 // Watch is like Run, and also returns a description of everything that happened in the run. The
 // description is nil if the simulator panicked or the run hangs.
 func (r *Registry) Watch(s schedule.Schedule, rec Recording) (*story.Story, *Outcome, error) {
-	recorder := story.Recorder{Frame: r.Frame}
+	recorder := story.Recorder{Frame: r.Frame, Narrator: r.Narrator}
 	result, out, err := r.recorded(s, rec, recorder.Observe(r.Options))
 	if result == nil || err != nil {
 		return nil, out, err
