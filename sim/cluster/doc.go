@@ -24,7 +24,6 @@
 //	exercise*.go            runs in which an operator tries anything (Schedule.Operator), with phases of their own
 //
 //	schedule.go             what programs need of packages schedule and runs to write a scenario
-//	guest.go                other programs in place of nodes
 //
 // # Phases
 //

@@ -41,10 +41,6 @@ type Options struct {
 	// log, and the final content of the log is compared with what the clients wrote and read.
 	NewMachine func(engine.MachineSpec) machine.StateMachine
 
-	// NewGuests is set if other programs run on the machines in place of nodes. It is used in place of
-	// NewWorkload.
-	NewGuests func(World) Guests
-
 	// network returns the network that a node uses instead of the simulated network n. Only tests
 	// set it.
 	network func(node env.NodeID, n env.Network) env.Network

@@ -22,9 +22,6 @@ var (
 // violations in the Result. Only one run at a time is possible in a process, because a run replaces
 // the global variable crypto/rand.Reader.
 func Run(s Schedule, o Options) (*Result, error) {
-	if o.NewGuests != nil {
-		return runGuests(s, o)
-	}
 	if err := schedule.Prepare(&s, false); err != nil {
 		return nil, err
 	}

@@ -77,9 +77,6 @@ func (w World) Scheduler() *sim.Scheduler { return w.c.k }
 // Spec returns the workload settings of the schedule.
 func (w World) Spec() schedule.WorkloadSpec { return w.c.Schedule.Workload }
 
-// Locks returns how the schedule delays programs at their mutexes.
-func (w World) Locks() schedule.Locks { return w.c.Schedule.Locks }
-
 // Acknowledgeable reports whether the cluster must acknowledge writes to a partition. It returns
 // false until the faults have ended. After that, it returns true if at least min.insync.replicas
 // replicas are on healed nodes. There is one exception: it returns false for an unreplicated

@@ -1,89 +1,91 @@
-package cli_test
+package commands_test
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/netmodel"
-	"github.com/lockstep-log/lockstep/scenarios"
-	"github.com/lockstep-log/lockstep/sim/cli"
-	"github.com/lockstep-log/lockstep/sim/cluster"
-	"github.com/lockstep-log/lockstep/sim/explore"
 	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/timeline"
+	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
+	"github.com/lockstep-log/lockstep/sim/world"
 )
 
 // bank has programs on two machines, and a client that finds a mistake two seconds after the start. If the client is
 // stuck, it does not end.
 type bank struct {
-	cluster.World
+	*world.World
 	stuck bool
 }
 
-func (b *bank) Names() timeline.Names {
-	return timeline.Names{Machines: []string{"web", "db"}, Clients: []string{"customer"}}
+func newBank(w *world.World, stuck bool) *bank {
+	b := &bank{w, stuck}
+	w.Load.Begin = b.begin
+	w.Load.Counts = func() runs.OpCounts { return runs.OpCounts{OK: 1} }
+	w.Load.Names = func() timeline.Names {
+		return timeline.Names{Machines: []string{"web", "db"}, Clients: []string{"customer"}}
+	}
+	if stuck {
+		w.Load.Unsettled = func() string { return "customer has not ended" }
+		w.Load.Stacks = func() string { return "customer: chan receive\n  bank.pay  bank.go:12" }
+	}
+	return b
 }
 
 func (b *bank) says(a netmodel.Addr, kind timeline.MarkKind, text string) {
-	b.Mark(timeline.Mark{Kind: kind, Node: uint64(a), Text: text})
+	b.Log(timeline.Mark{Kind: kind, Node: uint64(a), Text: text})
 }
 
-func (b *bank) Boot(node env.NodeID, _ env.Env) {
-	b.says(netmodel.Addr(node), timeline.MarkLogged, "2000/01/01 00:00:00 ready\n")
+func (b *bank) Start(p *world.Process) {
+	p.Serve()
+	b.says(p.Machine.Addr(), timeline.MarkLogged, "2000/01/01 00:00:00 ready\n")
 }
 
-func (b *bank) Start() {
+func (b *bank) Stop(*world.Process) {}
+func (b *bank) Kill(*world.Process) {}
+
+func (b *bank) begin() {
 	const customer = netmodel.ClientBase
 	for range 3 {
 		b.says(customer, timeline.MarkConnection, timeline.ConnectsTo+"web:80")
 	}
-	b.Scheduler().After(1100*time.Millisecond, func() {
+	b.Scheduler.After(1100*time.Millisecond, func() {
 		b.says(1, timeline.MarkConnection, "cannot connect to db:5432: connection refused")
 	})
-	b.Scheduler().After(2*time.Second, func() {
+	b.Scheduler.After(2*time.Second, func() {
 		if !b.stuck {
-			b.Violate("program", "the balance is -5", "")
+			b.Found.Violate("program", "the balance is -5")
 		}
-		b.Exit(1, errors.New("no more money"))
+		b.Machines[0].Process().Exit(errors.New("no more money"))
 	})
 }
 
-func (b *bank) Close()                   {}
-func (b *bank) Kill(env.NodeID)          {}
-func (b *bank) Stop(env.NodeID)          {}
-func (b *bank) Tick(env.NodeID)          {}
-func (b *bank) Stuck() string            { return "customer has not ended" }
-func (b *bank) Goroutines() string       { return "customer: chan receive\n  bank.pay  bank.go:12" }
-func (b *bank) Operations() []checker.Op { return nil }
-func (b *bank) Counts() runs.OpCounts    { return runs.OpCounts{OK: 1} }
-
-func (b *bank) Pending() int {
-	if b.stuck {
-		return 1
-	}
-	return 0
+func crashOfTheDatabase(seed uint64) schedule.Schedule {
+	s := schedule.Defaults(seed)
+	s.Scenario = "faults"
+	s.Nodes = 2
+	s.Partitions = 1
+	s.Replication = 1
+	s.MinISR = 1
+	s.DurationNs = 3 * second
+	s.Faults = []schedule.Fault{{Kind: schedule.Crash, Nodes: []uint64{2}, AtNs: second, ForNs: 3 * second / 10}}
+	return s
 }
 
 // ofPrograms runs a command for the programs of a bank.
 func ofPrograms(t *testing.T, stuck bool, args ...string) string {
 	t.Helper()
-	schedule := func(seed uint64) cluster.Schedule {
-		s := cluster.Defaults(seed)
-		s.Scenario, s.Nodes, s.Partitions, s.Replication, s.MinISR, s.DurationNs = "faults", 2, 1, 1, 1, int64(3*time.Second)
-		s.Faults = []cluster.Fault{{Kind: cluster.Crash, Nodes: []uint64{2}, AtNs: int64(time.Second), ForNs: int64(300 * time.Millisecond)}}
-		return s
-	}
-	r := explore.Registry{
-		Scenarios: []scenarios.Scenario{{Name: "faults", Schedule: schedule}},
-		Options:   cluster.Options{NewGuests: func(w cluster.World) cluster.Guests { return &bank{w, stuck} }},
+	r := sweep.Registry{
+		Scenarios: []runs.Scenario{{Name: "faults", Schedule: crashOfTheDatabase}},
+		Guest:     world.Func(func(w *world.World) world.Guest { return newBank(w, stuck) }),
 	}
 	var out, errs strings.Builder
-	if code := cli.Run(context.Background(), r, args, strings.NewReader(""), &out, &errs); code != cli.Violated || errs.Len() > 0 {
+	code := commands.Run(t.Context(), r, args, strings.NewReader(""), &out, &errs)
+	if code != commands.Violated || errs.Len() > 0 {
 		t.Fatalf("exit code %d\n%s%s", code, out.String(), errs.String())
 	}
 	return out.String()
