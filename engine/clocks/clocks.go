@@ -8,7 +8,8 @@ import (
 // Clock is the wall clock of one node, as an offset like those in Time.
 type Clock struct {
 	Wall time.Duration
-	// Step is the part of Wall that does not count yet (see Steps). It is negative if the clock was set back.
+	// Step is the part of Wall that does not count yet (see the package's comment).
+	// It is negative if the clock was set back.
 	Step time.Duration
 }
 

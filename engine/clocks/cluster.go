@@ -51,7 +51,7 @@ type Written struct {
 type Cluster struct {
 	env    Env
 	clocks Clocks
-	steps  Steps
+	steps  stepLog
 
 	began     time.Duration // when the clocks of the others were first evaluated
 	evaluated time.Duration // and when last
@@ -84,12 +84,12 @@ func NewCluster(e Env) *Cluster {
 func (c *Cluster) Resume(saved []byte) {
 	wall := c.wall()
 	now := c.env.Clock.Monotonic()
-	if steps, ok := Resume(saved, wall, now); ok {
+	if steps, ok := resumeStepLog(saved, wall, now); ok {
 		c.steps = steps
 	} else if ms := min(c.env.Written().NewestMs, (wall + now).Milliseconds()); ms > 0 {
-		c.steps = After(time.Duration(ms)*time.Millisecond, wall, now)
+		c.steps = stepLogAfter(time.Duration(ms)*time.Millisecond, wall, now)
 	} else {
-		c.steps = Begin(wall)
+		c.steps = newStepLog(wall)
 	}
 }
 
@@ -154,7 +154,7 @@ func (c *Cluster) Tick(now time.Duration) (skewed bool) {
 		return false
 	}
 	c.steps.Confirm(c.Time())
-	if c.nextSave.Passed(now, SaveEvery) {
+	if c.nextSave.Passed(now, saveEvery) {
 		c.saveIfActive()
 	}
 	own := c.read().Wall

@@ -123,7 +123,7 @@ func TestTheTimeIsSavedOnlyAfterWritesAndWhileAStepWaits(t *testing.T) {
 	expect := func(when string, want int) {
 		t.Helper()
 		m.saves = 0
-		m.run(4 * SaveEvery)
+		m.run(4 * saveEvery)
 		if m.saves != want {
 			t.Errorf("%s, the time is saved %d times, want %d", when, m.saves, want)
 		}

@@ -5,7 +5,7 @@
 // used its own wall clock for this, a single node with a wrong clock could refuse every record or
 // delete young ones. So all nodes use the time that the clocks of a majority show.
 //
-// A node has one Cluster, which applies the rule (Clocks) and watches the node's own clock (Steps).
+// A node has one Cluster, which applies the rule (Clocks) and watches the node's own clock.
 //
 // The package works with differences instead of times: a reading is the time of
 // some node's wall clock minus the time of the computing node's monotonic clock. Such a difference
@@ -54,7 +54,7 @@
 // # Steps
 //
 // The clocks of a majority can be wrong at the same time: in a cluster with one node, on nodes that
-// share a machine, or because of one bad time server. So each node watches its own clock (Steps). If
+// share a machine, or because of one bad time server. So each node watches its own clock. If
 // that moves by more than ten seconds, or by more than a minute while the node is down, the old or the
 // new time may be the right one. The node announces the step with its clock, and stores it. Earliest
 // leaves out the steps forward, and Latest the steps back. That leaves a day to correct the clocks

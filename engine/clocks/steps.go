@@ -14,17 +14,17 @@ const (
 	// restartLimit is how far a wall clock may advance from the last Save to a start. A longer gap is a step, because
 	// a node cannot tell how long it was down.
 	restartLimit = time.Minute
-	// SaveEvery is how often a node must store the result of Save, so that a quick restart after a crash is no step.
-	SaveEvery = restartLimit / 2
+	// saveEvery is how often a node must store the result of Save, so that a quick restart after a crash is no step.
+	saveEvery = restartLimit / 2
 	// countsAfter is how long a node has to run until a step counts.
 	countsAfter = 24 * time.Hour
 	// maxSteps limits the steps that are remembered. A further one is added to the newest.
 	maxSteps = 16
 )
 
-// Steps follows the wall clock of one node, and remembers the steps of it that do not count yet. Its methods take
+// stepLog follows the wall clock of one node, and remembers the steps of it that do not count yet. Its methods take
 // that clock as an offset, like those in Time, and the monotonic time.
-type Steps struct {
+type stepLog struct {
 	wall    time.Duration // as it was last read
 	pending []step        // the oldest first; all have the same direction
 }
@@ -34,22 +34,22 @@ type step struct {
 	countsAt time.Duration // by the monotonic clock
 }
 
-// Begin returns the Steps of a clock that is believed as it is.
-func Begin(wall time.Duration) Steps { return Steps{wall: wall} }
+// newStepLog returns the steps of a clock that is believed as it is.
+func newStepLog(wall time.Duration) stepLog { return stepLog{wall: wall} }
 
-// After returns the Steps of a node that starts, and only knows that it ran at the time `then`, counted from 1970.
-func After(then, wall, now time.Duration) Steps {
-	s := Begin(wall)
+// stepLogAfter returns the steps of a node that starts, and only knows that it ran at the Unix time `then`.
+func stepLogAfter(then, wall, now time.Duration) stepLog {
+	s := newStepLog(wall)
 	s.bridge(max(wall+now-then, 0), now)
 	return s
 }
 
-// Resume returns the Steps of a node that starts with the result of Save. It returns false if that is malformed.
-func Resume(saved []byte, wall, now time.Duration) (Steps, bool) {
+// resumeStepLog returns the steps of a node that starts with the result of Save, or false if that is malformed.
+func resumeStepLog(saved []byte, wall, now time.Duration) (stepLog, bool) {
 	r := varints.Reader{B: saved}
 	gap := wall + now - time.Duration(r.Varint())
 	passed := min(max(gap, 0), restartLimit) // so the day passes even if no process lives until its second Save
-	s := Begin(wall)
+	s := newStepLog(wall)
 	for range r.Count(maxSteps) {
 		size := time.Duration(r.Varint())
 		left := time.Duration(r.Varint())
@@ -60,14 +60,14 @@ func Resume(saved []byte, wall, now time.Duration) (Steps, bool) {
 }
 
 // bridge notes that the clock has advanced by `gap` while the node was down.
-func (s *Steps) bridge(gap, now time.Duration) {
+func (s *stepLog) bridge(gap, now time.Duration) {
 	if gap > restartLimit || gap < -stepLimit {
 		s.add(gap, now)
 	}
 }
 
-// Save appends to dst what Resume needs after a restart.
-func (s *Steps) Save(dst []byte, wall, now time.Duration) []byte {
+// Save appends to dst what resumeStepLog needs after a restart.
+func (s *stepLog) Save(dst []byte, wall, now time.Duration) []byte {
 	s.Read(wall, now)
 	dst = binary.AppendVarint(dst, int64(wall+now))
 	dst = binary.AppendUvarint(dst, uint64(len(s.pending)))
@@ -80,7 +80,7 @@ func (s *Steps) Save(dst []byte, wall, now time.Duration) []byte {
 
 // Read returns the node's clock. It notices a step by comparing `wall` with that of the previous call, so it must be
 // called every few seconds.
-func (s *Steps) Read(wall, now time.Duration) Clock {
+func (s *stepLog) Read(wall, now time.Duration) Clock {
 	if moved := wall - s.wall; moved.Abs() > stepLimit {
 		s.add(moved, now)
 	}
@@ -92,7 +92,7 @@ func (s *Steps) Read(wall, now time.Duration) Clock {
 }
 
 // Confirm lets the steps count as far as a majority has come with the steps that count there.
-func (s *Steps) Confirm(t Time) {
+func (s *stepLog) Confirm(t Time) {
 	switch c := s.clock(); {
 	case !t.Known:
 	case c.Step > 0 && t.Earliest > c.earliest():
@@ -102,7 +102,7 @@ func (s *Steps) Confirm(t Time) {
 	}
 }
 
-func (s *Steps) clock() Clock {
+func (s *stepLog) clock() Clock {
 	c := Clock{Wall: s.wall}
 	for _, one := range s.pending {
 		c.Step += one.size
@@ -110,7 +110,7 @@ func (s *Steps) clock() Clock {
 	return c
 }
 
-func (s *Steps) add(size, now time.Duration) {
+func (s *stepLog) add(size, now time.Duration) {
 	size = s.undo(size)
 	if size == 0 {
 		return
@@ -124,7 +124,7 @@ func (s *Steps) add(size, now time.Duration) {
 
 // undo takes a movement off the steps in the other direction, the newest first, and returns what is left of it. So a
 // clock that is corrected within the day is believed at once.
-func (s *Steps) undo(moved time.Duration) (left time.Duration) {
+func (s *stepLog) undo(moved time.Duration) (left time.Duration) {
 	for len(s.pending) > 0 && moved != 0 {
 		newest := &s.pending[len(s.pending)-1]
 		if (newest.size > 0) == (moved > 0) {

@@ -12,10 +12,10 @@ const (
 
 // restart saves the steps at `now`, and resumes them in a process whose monotonic clock begins at 0. The wall clock
 // has advanced by `gap` meanwhile. It returns that clock's offset.
-func restart(t *testing.T, s *Steps, now, gap time.Duration) (wall time.Duration) {
+func restart(t *testing.T, s *stepLog, now, gap time.Duration) (wall time.Duration) {
 	t.Helper()
 	wall = s.wall + now + gap
-	resumed, ok := Resume(s.Save(nil, s.wall, now), wall, 0)
+	resumed, ok := resumeStepLog(s.Save(nil, s.wall, now), wall, 0)
 	if !ok {
 		t.Fatal("what was saved is malformed")
 	}
@@ -24,7 +24,7 @@ func restart(t *testing.T, s *Steps, now, gap time.Duration) (wall time.Duration
 }
 
 func TestAStepCountsAfterADay(t *testing.T) {
-	s := Begin(0)
+	s := newStepLog(0)
 	for _, one := range []struct {
 		what            string
 		now, wall, step time.Duration
@@ -49,7 +49,7 @@ func TestAGapOfARestartIsAStepUnlessItIsShort(t *testing.T) {
 	for gap, want := range map[time.Duration]time.Duration{
 		-hour: -hour, -time.Second: 0, restartLimit: 0, restartLimit + 1: restartLimit + 1, 400 * day: 400 * day,
 	} {
-		s := Begin(today)
+		s := newStepLog(today)
 		wall := restart(t, &s, hour, gap)
 		if got := s.Read(wall, 0).Step; got != want {
 			t.Errorf("after a gap of %v, the step is %v", gap, got)
@@ -60,7 +60,7 @@ func TestAGapOfARestartIsAStepUnlessItIsShort(t *testing.T) {
 // TestTheDayPassesInShortRuns restarts a node after each run. The shortest runs end before they save anything new.
 func TestTheDayPassesInShortRuns(t *testing.T) {
 	for _, run := range []struct{ saved, gap time.Duration }{{hour, time.Second}, {0, 20 * time.Second}} {
-		s := Begin(today)
+		s := newStepLog(today)
 		wall := restart(t, &s, 0, 7*day)
 		for passed := time.Duration(0); passed < day+hour; passed += run.saved + run.gap {
 			if got := s.Read(wall, 0).Step; (got == 7*day) != (passed < day) || (got == 0) != (passed >= day) {
@@ -74,7 +74,7 @@ func TestTheDayPassesInShortRuns(t *testing.T) {
 // TestFrequentStepsCountInTheEnd steps a clock more often than steps are remembered, like a machine that is suspended
 // again and again.
 func TestFrequentStepsCountInTheEnd(t *testing.T) {
-	s := Begin(0)
+	s := newStepLog(0)
 	for i := range time.Duration(1000) {
 		got := s.Read((i+1)*time.Minute, i*hour/2).Step
 		if got < min(i+1, 48)*time.Minute || got > 2*48*time.Minute {
@@ -102,7 +102,7 @@ func TestOnlyAMajorityConfirmsAStep(t *testing.T) {
 	} {
 		var c Clocks
 		c.Set(test.others, test.silent)
-		s := Begin(0)
+		s := newStepLog(0)
 		s.Confirm(c.Read(s.Read(test.step, 1)))
 		if got := s.Read(test.step, 2).Step; got != test.left {
 			t.Errorf("%s: the step is %v, want %v", name, got, test.left)
@@ -111,10 +111,10 @@ func TestOnlyAMajorityConfirmsAStep(t *testing.T) {
 }
 
 func TestATruncatedSaveIsRefused(t *testing.T) {
-	s := Begin(0)
+	s := newStepLog(0)
 	saved := s.Save(nil, today, 1)
 	for cut := range saved {
-		if _, ok := Resume(saved[:cut], today, 0); ok {
+		if _, ok := resumeStepLog(saved[:cut], today, 0); ok {
 			t.Errorf("%d of %d bytes are accepted", cut, len(saved))
 		}
 	}
