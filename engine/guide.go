@@ -45,6 +45,7 @@ type guideEnv struct {
 	statuses func() []PartitionStatus // of all partitions of the cluster
 
 	// leaderlessSince returns when the node's replica of a group lost its leader, or 0 if it has one or never had any.
+	// The node must have such a replica.
 	leaderlessSince func(env.GroupID) time.Duration
 	// reported returns the last report of the leader of a partition that has no replica on the node.
 	reported func(env.GroupID) (l lead, known bool)

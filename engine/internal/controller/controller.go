@@ -24,7 +24,7 @@ import (
 
 // Config has the settings of a Controller. Those without a comment are fields of engine.Config.
 type Config struct {
-	Self            env.NodeID
+	Self            env.NodeID   // this node
 	FirstNodes      []env.NodeID // the nodes that the cluster began with
 	GroupTopic      string       // the topic that stores consumer groups
 	MaxCommandBytes int          // the largest command that can be replicated
@@ -48,7 +48,7 @@ type Env struct {
 	State func() *metadata.State
 	// Replica returns the node's replica of the metadata group.
 	Replica func() Replica
-	// Propose sends a command the way of an operator's, and calls done with whether it has taken effect.
+	// Propose treats a command like one of an operator, and tells done whether it has taken effect.
 	Propose func(cmd metadata.Command, done func(ok bool))
 
 	// BatchLimit returns the size of the largest batch that all nodes accept, and a node that has this limit.

@@ -73,7 +73,7 @@ func (c *content) encode() []byte {
 	return append(b, make([]byte, blockBytes-1-(len(b)-1)%blockBytes)...)
 }
 
-// trailerSum returns the checksum of a trailer. It covers the file'c counter, so an old trailer is not valid.
+// trailerSum returns the checksum of a trailer. It covers the file's counter, so an old trailer is not valid.
 func trailerSum(file, trailer []byte) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(file[8:headerBytes]), crc32.IEEETable, trailer[4:])
 }
