@@ -41,8 +41,8 @@ func DescribeTopic(s *metadata.State, t *metadata.Topic) TopicInfo {
 	fewest := metadata.MaxFactor
 	most := 0
 	for p := range s.Partitions(t) {
-		fewest = min(fewest, len(p.Wish))
-		most = max(most, len(p.Wish))
+		fewest = min(fewest, len(p.Targets))
+		most = max(most, len(p.Targets))
 	}
 	if info.Replicas = fewest; most > fewest {
 		info.MostReplicas = most
@@ -124,7 +124,10 @@ type PlacementInfo struct {
 func DescribePartitions(s *metadata.State, t *metadata.Topic, live *Status) []PlacementInfo {
 	all := []PlacementInfo{}
 	for p := range s.Partitions(t) {
-		info := PlacementInfo{Topic: t.Name, Partition: p.Number, Replicas: numbers(p.Wish), ISR: []uint64{}, Moving: p.Moving(), From: numbers(p.Before)}
+		info := PlacementInfo{
+			Topic: t.Name, Partition: p.Number, Replicas: numbers(p.Targets), ISR: []uint64{},
+			Moving: p.Moving(), From: numbers(p.Before),
+		}
 		i := slices.IndexFunc(live.Partitions, func(one PartitionStatus) bool { return one.Group == uint64(p.Group) })
 		if i >= 0 {
 			one := &live.Partitions[i]
@@ -152,7 +155,7 @@ func caught(p *metadata.Partition, live *PartitionStatus) map[uint64]int {
 	if live.HighWatermark < 0 {
 		return out
 	}
-	for _, id := range p.Wish {
+	for _, id := range p.Targets {
 		if slices.Contains(p.Before, id) {
 			continue
 		}

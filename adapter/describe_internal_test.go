@@ -12,7 +12,7 @@ import (
 // TestProgressOfAMove checks which progress is shown for nodes 2 and 3 while they receive a replica
 // from node 1. The progress of node 3 must stay at 0, because it does not answer.
 func TestProgressOfAMove(t *testing.T) {
-	moving := &metadata.Partition{Before: []env.NodeID{1}, Wish: []env.NodeID{1, 2, 3}}
+	moving := &metadata.Partition{Before: []env.NodeID{1}, Targets: []env.NodeID{1, 2, 3}}
 	source := ReplicaStatus{Node: 1, State: "serving", HighWatermark: 100}
 	for name, c := range map[string]struct {
 		start, end int64

@@ -87,7 +87,7 @@ func (m *managed) describe(r *MetadataResponse, topics []string) {
 	if s == nil {
 		return
 	}
-	r.Controller = m.home.leader()
+	r.Controller = m.metadata.leader()
 	add := func(t *metadata.Topic) {
 		for p := range s.Partitions(t) {
 			status := m.n.status(specOf(s, p))

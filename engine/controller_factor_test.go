@@ -19,7 +19,7 @@ func (w *world) toThreeReplicas(topic string) metadata.Reassign {
 
 func (w *world) targetsOf(topic string, number int32) []env.NodeID {
 	s := w.leader().node.Cluster()
-	return s.Partition(s.Topic(topic).Group(number)).Wish
+	return s.Partition(s.Topic(topic).Group(number)).Targets
 }
 
 // TestPartitionsOfAReassignedTopicWaitForOldNodes checks that a topic whose number of replicas has changed gets no
@@ -37,7 +37,7 @@ func TestPartitionsOfAReassignedTopicWaitForOldNodes(t *testing.T) {
 	missing := fmt.Sprintf("nodes [%d] have not reported", old.id)
 	w.refused(add, missing)
 	w.refused(metadata.AddPartitions{Name: "t", Total: 2, Placement: [][]env.NodeID{{1}}}, missing)
-	if next, r := w.leader().node.Rehearse(add); next != nil || !strings.Contains(r.Text, missing) {
+	if next, r := w.leader().node.DryRun(add); next != nil || !strings.Contains(r.Text, missing) {
 		t.Errorf("the command is only checked: %+v", r)
 	}
 

@@ -16,8 +16,8 @@ func (w *world) groupReplicas() (replicas, leaders map[env.NodeID]int) {
 	s := w.leader().node.Cluster()
 	replicas, leaders = map[env.NodeID]int{}, map[env.NodeID]int{}
 	for p := range s.Partitions(s.Topic(engine.GroupTopic)) {
-		leaders[p.Wish[0]]++
-		for _, n := range p.Wish {
+		leaders[p.Targets[0]]++
+		for _, n := range p.Targets {
 			replicas[n]++
 		}
 	}
@@ -56,7 +56,8 @@ func TestTheTopicOfGroupsGrowsWithTheCluster(t *testing.T) {
 				t.Errorf("the replicas are %v, and the leaders %v", replicas, leaders)
 			}
 		}
-		if s := w.leader().node.Cluster(); s.MovingCount() != 0 || len(s.Partition(s.Topic("t").Group(0)).Wish) != 1 {
+		if s := w.leader().node.Cluster(); s.MovingCount() != 0 ||
+			len(s.Partition(s.Topic("t").Group(0)).Targets) != 1 {
 			t.Error("partitions still move, or the user's topic has grown")
 		}
 		w.nodes[0].crash()

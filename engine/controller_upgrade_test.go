@@ -84,7 +84,7 @@ func TestSettingsOfCompactionWaitForOldNodes(t *testing.T) {
 		if r := w.try(c); r.Err != engine.Code(metadata.InvalidConfig) || !strings.Contains(r.Text, missing) {
 			t.Errorf("%+v while a node is old: %+v", c, r)
 		}
-		if next, r := w.leader().node.Rehearse(c); next != nil || !strings.Contains(r.Text, missing) {
+		if next, r := w.leader().node.DryRun(c); next != nil || !strings.Contains(r.Text, missing) {
 			t.Errorf("%+v is only checked: %+v", c, r)
 		}
 	}

@@ -44,7 +44,7 @@
 //	What may the parts of a node read of it?                     node_view.go, package nodeview
 //	Is a peer down, is a link broken, or is this node cut off?   node_peers.go, package peers
 //	What if heartbeats arrive, but entries do not?               node_probes.go, replica/give_way.go
-//	Which nodes may lead, and when does a leader hand over?      node_standing.go, replica/leadership_transfer.go
+//	Which nodes may lead, and when does a leader hand over?      node_leader_priority.go, replica/leadership_transfer.go
 //	What do Kafka clients get during an election?                guide_elections.go, kafka/leaders.go
 //	Where does a node that is cut off send its Kafka clients?    guide_leaders.go, kafka/cut_off.go
 //	And one on the larger side of a split network?               guide_split.go

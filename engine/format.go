@@ -118,7 +118,7 @@ func formatted(cfg *Config, mode FormatMode) (out []*Partition, err error) {
 	case managed && mode == FormatJoin && first:
 		return nil, fmt.Errorf("%w: node %d is in Topology.Metadata, so it is one of the first nodes; format it as that, or to replace a lost disk", ErrConfig, cfg.Node)
 	case managed:
-		return []*Partition{homeSpec(&cfg.Topology)}, nil
+		return []*Partition{metadataSpec(&cfg.Topology)}, nil
 	case mode == FormatJoin:
 		return nil, fmt.Errorf("%w: nodes join a managed cluster only, and Topology.Metadata is empty", ErrConfig)
 	}

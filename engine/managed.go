@@ -21,7 +21,7 @@ func (t *Topology) managed() bool { return len(t.Metadata) > 0 }
 // metadata (package metadata), and acts on changes of the metadata.
 type managed struct {
 	n        *Node
-	home     *partition      // this node's replica of the metadata group
+	metadata *partition      // this node's replica of the metadata group
 	state    *metadata.State // the newest state that this node has acted on; nil if there is none yet
 	followed *metadata.State // the state that follow has given to the partitions
 	nodes    []NodeInfo      // the nodes in the fields `state` and `guides`, sorted by id
@@ -43,7 +43,7 @@ type managed struct {
 	checkedAt       time.Duration // when actOnState last ran
 	updating        bool          // replicas are being created or removed
 	unfinished      bool          // the last plan of updateReplicas was not completed
-	caughtUp        uint64        // value of home.opens when hasBeenCurrent last succeeded
+	caughtUp        uint64        // value of metadata.opens when hasBeenCurrent last succeeded
 	askingForNewest bool          // hasBeenCurrent has called ClusterBarrier, which has no result yet
 	leftoverKnown   bool          // findLeftover has filled the list `leftover`
 	leftover        []env.GroupID // groups that have a directory, but are not in the journal
@@ -85,12 +85,12 @@ func newManaged(n *Node) *managed {
 	return m
 }
 
-// homeSpec returns a Partition that describes the metadata group, because the node handles this
+// metadataSpec returns a Partition that describes the metadata group, because the node handles this
 // group like the group of a partition.
-func homeSpec(t *Topology) *Partition {
+func metadataSpec(t *Topology) *Partition {
 	return &Partition{
 		Group: metadataGroup, MinISR: 1, Replicas: t.Metadata,
-		learners: len(t.Metadata) - control.Seats(len(t.Metadata)),
+		learners: len(t.Metadata) - control.InitialVoters(len(t.Metadata)),
 	}
 }
 
@@ -107,10 +107,10 @@ func (n *Node) Cluster() *metadata.State {
 // metadata group is being repaired or replaced, the result is the last state that the node has
 // acted on.
 func (m *managed) current() *metadata.State {
-	if m.home == nil || !m.home.serves() {
+	if m.metadata == nil || !m.metadata.serves() {
 		return m.state
 	}
-	s := stateOf(m.home.machine)
+	s := stateOf(m.metadata.machine)
 	if m.state != nil && s.Version() < m.state.Version() {
 		return m.state
 	}
@@ -132,8 +132,8 @@ func (m *managed) place(groups []journal.Recovered) error {
 		all[i] = newPartition(m.n, spec)
 	}
 	m.n.host(all...)
-	m.home = m.n.replicated[0]
-	m.home.spec = homeSpec(&m.n.cfg.Topology)
+	m.metadata = m.n.replicated[0]
+	m.metadata.spec = metadataSpec(&m.n.cfg.Topology)
 	return nil
 }
 
@@ -167,7 +167,7 @@ func (m *managed) followSettings(was *metadata.State) {
 
 func (m *managed) tick(now time.Duration) {
 	m.checkState()
-	if m.state == nil && m.home != nil && !m.home.serves() {
+	if m.state == nil && m.metadata != nil && !m.metadata.serves() {
 		// Until its metadata is repaired, the node does not know the names of its partitions, and serves no client.
 		m.n.giveUpLeading(now)
 	}
@@ -197,7 +197,7 @@ func (m *managed) tick(now time.Duration) {
 // metadata, the node checks all its partitions. This check takes long, so it runs at most once a
 // tick.
 func (m *managed) applied(p *partition) {
-	if p != m.home {
+	if p != m.metadata {
 		m.reviewLeaderWaits()
 		if m.followed != m.state { // a move may have raised the min ISR in force, which must not wait for a tick
 			p.follow(m.state)
@@ -231,7 +231,7 @@ func (m *managed) repeatLost(now time.Duration) {
 	}
 	m.changed = m.changed || m.unfinished
 	m.membersChanged = true
-	m.home.replica.Reconsider()
+	m.metadata.replica.Reconsider()
 	m.register()
 	m.guideSilent()
 	m.n.askWhetherRemoved(now)
@@ -265,12 +265,12 @@ func (m *managed) actOnState() {
 // still applies old entries. Such an entry may assign a group to this node although the group was
 // deleted or moved later. Creating a replica of this group would be harmless, but useless.
 func (m *managed) hasBeenCurrent() bool {
-	if m.caughtUp == m.home.opens {
+	if m.caughtUp == m.metadata.opens {
 		return true
 	}
 	if !m.askingForNewest {
 		m.askingForNewest = true
-		opens := m.home.opens
+		opens := m.metadata.opens
 		m.n.ClusterBarrier(m.n.transferTimeout(), func(c Code) {
 			m.askingForNewest = false
 			if c == None {

@@ -30,7 +30,7 @@ func newController(m *managed) *controller.Controller {
 			AllKnow: n.EveryNodeKnows, Without: n.without, MaySoonKnow: n.maySoonKnow, Has: n.hasFeature,
 		},
 		State:   m.current,
-		Replica: func() controller.Replica { return m.home.replica },
+		Replica: func() controller.Replica { return m.metadata.replica },
 		Propose: func(c metadata.Command, done func(ok bool)) {
 			n.administer(c, 0, func(r AdminResponse) { done(r.Err == None) })
 		},
@@ -76,9 +76,9 @@ func (n *Node) administer(c metadata.Command, timeout time.Duration, done func(A
 		done(m.refused(bad))
 		return
 	}
-	propose := m.home.replica.ProposeSmall
+	propose := m.metadata.replica.ProposeSmall
 	if m.grows(c) {
-		propose = m.home.replica.Propose
+		propose = m.metadata.replica.Propose
 	}
 	propose(data, orDefault(timeout, n.cfg.ProduceTimeout), func(o replica.Outcome) { done(m.answer(o)) })
 }
@@ -118,7 +118,7 @@ func (n *Node) notAdministered() AdminResponse {
 // refused returns the answer to a command that was not proposed.
 func (m *managed) refused(why error) AdminResponse {
 	code, text := refusalOf(why)
-	return AdminResponse{Err: code, Text: text, Leader: m.home.leader()}
+	return AdminResponse{Err: code, Text: text, Leader: m.metadata.leader()}
 }
 
 // grows reports whether a command makes the nodes use more space. A node with a full disk accepts
@@ -137,7 +137,9 @@ func (m *managed) grows(c metadata.Command) bool {
 }
 
 func (m *managed) answer(o replica.Outcome) AdminResponse {
-	r := AdminResponse{Err: controllerCode(codeOf(o.Err)), Unknown: o.Unknown, Leader: m.home.replica.Leader(), index: o.Index}
+	r := AdminResponse{
+		Err: controllerCode(codeOf(o.Err)), Unknown: o.Unknown, Leader: m.metadata.replica.Leader(), index: o.Index,
+	}
 	if r.Err == KafkaStorageError {
 		r.Text = m.n.FullDisks()
 	}

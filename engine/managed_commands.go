@@ -58,7 +58,7 @@ func (m *managed) passOn(c metadata.Command, timeout time.Duration, done func(Ad
 		return
 	}
 	m.ask(c, timeout, func(o *wire.Answer) {
-		r := AdminResponse{Leader: m.home.leader()}
+		r := AdminResponse{Leader: m.metadata.leader()}
 		switch {
 		case o == nil:
 			r.Err, r.Text, r.Unknown = RequestTimedOut, "the controller did not answer in time; the change may or may not take effect", true
@@ -78,11 +78,11 @@ func (m *managed) passOn(c metadata.Command, timeout time.Duration, done func(Ad
 	})
 }
 
-// Rehearse returns what Administer would answer to a command, and the metadata that the cluster
+// DryRun returns what Administer would answer to a command, and the metadata that the cluster
 // would have then. It changes nothing. It works on every node, and uses the metadata that this node
 // knows; call ClusterBarrier first to have the newest. The metadata is nil if the command would be
 // refused.
-func (n *Node) Rehearse(c metadata.Command) (*metadata.State, AdminResponse) {
+func (n *Node) DryRun(c metadata.Command) (*metadata.State, AdminResponse) {
 	m := n.managed
 	if m == nil || !n.Ready() || m.current() == nil {
 		return nil, n.notAdministered()
@@ -91,5 +91,5 @@ func (n *Node) Rehearse(c metadata.Command) (*metadata.State, AdminResponse) {
 	if err != nil {
 		return nil, m.refused(err)
 	}
-	return next, AdminResponse{Answer: answer, Leader: m.home.leader()}
+	return next, AdminResponse{Answer: answer, Leader: m.metadata.leader()}
 }

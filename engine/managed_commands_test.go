@@ -41,18 +41,19 @@ func TestEveryNodePassesCommandsOn(t *testing.T) {
 	}
 }
 
-// TestRehearseChangesNothing checks that Rehearse returns the answer to a command and the resulting
+// TestDryRunChangesNothing checks that DryRun returns the answer to a command and the resulting
 // metadata, but does not apply the command.
-func TestRehearseChangesNothing(t *testing.T) {
+func TestDryRunChangesNothing(t *testing.T) {
 	w := newManaged(t, 3, nil)
 	w.formatAndStart()
 	w.active(3)
 	for _, h := range w.nodes {
-		next, r := h.node.Rehearse(metadata.CreateTopic{Name: "a", Partitions: 2})
+		next, r := h.node.DryRun(metadata.CreateTopic{Name: "a", Partitions: 2})
 		if r.Err != engine.None || next.Topic("a") == nil || next.Topic("a").Factor != 3 || h.node.Cluster().Topic("a") != nil {
 			t.Errorf("node %d: %+v", h.id, r)
 		}
-		if next, r := h.node.Rehearse(metadata.CreateTopic{Name: "a", Partitions: -3}); r.Err != engine.Code(metadata.InvalidPartitions) || next != nil {
+		invalid := metadata.CreateTopic{Name: "a", Partitions: -3}
+		if next, r := h.node.DryRun(invalid); r.Err != engine.Code(metadata.InvalidPartitions) || next != nil {
 			t.Errorf("node %d: %+v", h.id, r)
 		}
 	}
@@ -72,7 +73,7 @@ func TestElectPreferred(t *testing.T) {
 	for i, order := range [][]env.NodeID{{2, 1, 3}, {3, 1, 2}, {1, 2, 3}, {2, 3, 1}} {
 		h := w.nodes[i]
 		w.administer(metadata.Reassign{Moves: []metadata.Move{{Group: group, Nodes: order}}})
-		w.until(func() bool { return h.node.Cluster().Partition(group).Wish[0] == order[0] }, "the new order")
+		w.until(func() bool { return h.node.Cluster().Partition(group).Targets[0] == order[0] }, "the new order")
 		began := w.k.Now()
 		code, answered := engine.UnknownServerError, false
 		h.do(func() { h.node.ElectPreferred("a", 0, 0, func(c engine.Code) { code, answered = c, true }) })

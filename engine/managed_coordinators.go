@@ -81,7 +81,7 @@ func (n *Node) WhyNoCoordinator(key string, transactional bool) string {
 		return notUpgraded(old, "can store consumer groups")
 	}
 	why := "this node cannot reach a controller: most nodes must run and reach each other"
-	if n.managed.home.leader() != 0 {
+	if n.managed.metadata.leader() != 0 {
 		why = cmp.Or(n.managed.groupsRefused, "the controller has not answered yet")
 	}
 	return GroupTopic + " cannot be created: " + why

@@ -67,7 +67,8 @@ func (m *managed) elect(e *election, now time.Duration) (code Code, ended bool) 
 	if p == nil || s.Verdict(e.group) == metadata.Drop {
 		return UnknownTopicOrPartition, true
 	}
-	status, to := m.n.status(specOf(s, p)), p.Wish[0]
+	status := m.n.status(specOf(s, p))
+	to := p.Targets[0]
 	switch {
 	case status.Leader == to:
 		return None, true
@@ -88,8 +89,9 @@ func (m *managed) elect(e *election, now time.Duration) (code Code, ended bool) 
 // handToPreferred transfers the leadership of a partition to its preferred leader, if this node
 // leads the partition and the preferred leader is in sync.
 func (p *partition) handToPreferred() {
-	if p.replica != nil && p.placed != nil && p.placed.Wish[0] != p.node.cfg.Node && p.mayTransfer(p.node.env.Clock.Monotonic()) {
-		_ = p.transferTo(p.placed.Wish[0]) // if this fails, the node that asked will ask again
+	if p.replica != nil && p.placed != nil && p.placed.Targets[0] != p.node.cfg.Node &&
+		p.mayTransfer(p.node.env.Clock.Monotonic()) {
+		_ = p.transferTo(p.placed.Targets[0]) // if this fails, the node that asked will ask again
 	}
 }
 

@@ -60,7 +60,7 @@ func (m *managed) leadChanged(p *partition) {
 // allNodesHost reports whether every node has a replica of a partition, so that none needs a report. Counting is not
 // enough, because the partition may still be placed on nodes that were removed.
 func (m *managed) allNodesHost(p *partition) bool {
-	return !slices.ContainsFunc(m.nodes, func(n NodeInfo) bool { return !slices.Contains(p.placed.Wish, n.ID) })
+	return !slices.ContainsFunc(m.nodes, func(n NodeInfo) bool { return !slices.Contains(p.placed.Targets, n.ID) })
 }
 
 // reportLeaders reports the partitions that this node leads. Each partition is reported to the
@@ -92,7 +92,7 @@ func (m *managed) reportLeaders(now time.Duration) {
 		}
 		p.leadReport.sent.epoch, p.leadReport.sent.isr = p.replica.Term(), append(p.leadReport.sent.isr[:0], isr...)
 		for i, node := range m.nodes {
-			if node.ID == m.n.cfg.Node || slices.Contains(p.placed.Wish, node.ID) {
+			if node.ID == m.n.cfg.Node || slices.Contains(p.placed.Targets, node.ID) {
 				continue
 			}
 			messages[i] = appendLead(messages[i], p.spec.Group, &p.leadReport.sent)
@@ -138,7 +138,7 @@ func (m *managed) receiveLeaders(from env.NodeID, data []byte) {
 			break
 		}
 		p := m.current().Partition(g)
-		l.placed = p != nil && (slices.Contains(p.Wish, from) || p.Moving())
+		l.placed = p != nil && (slices.Contains(p.Targets, from) || p.Moving())
 		if was := m.leadersElsewhere[g]; l.epoch >= was.epoch && !m.wasDeleted(g) {
 			m.leadersElsewhere[g] = l
 		}
@@ -173,8 +173,8 @@ func (m *managed) forgetLeaders() {
 func (m *managed) leadOf(g env.GroupID) (lead, bool) {
 	s := m.current()
 	if p := s.Partition(g); p != nil && p.Unreplicated {
-		on, _ := s.Node(p.Wish[0])
-		return lead{node: on.ID, isr: p.Wish}, on.State != metadata.Gone && on.ID != m.n.cfg.Node
+		on, _ := s.Node(p.Targets[0])
+		return lead{node: on.ID, isr: p.Targets}, on.State != metadata.Gone && on.ID != m.n.cfg.Node
 	}
 	l, known := m.leadersElsewhere[g]
 	on, _ := s.Node(l.node)

@@ -16,16 +16,16 @@ import (
 type removal struct {
 	unreplicated bool
 	returns      bool // the partition moves away and back; otherwise its topic is deleted
-	cramped      bool // the journal has no room to forget the group
+	lowOnSpace   bool // the journal has no room to forget the group
 }
 
 // TestAnInterruptedRemovalIsNoDamage cuts a node's power after each of the files that it removes in place.
 func TestAnInterruptedRemovalIsNoDamage(t *testing.T) {
 	for name, r := range map[string]removal{
-		"deleted":                          {cramped: true},
-		"unreplicated":                     {cramped: true, unreplicated: true},
+		"deleted":                          {lowOnSpace: true},
+		"unreplicated":                     {lowOnSpace: true, unreplicated: true},
 		"moved back":                       {returns: true},
-		"moved back, still in the journal": {returns: true, cramped: true},
+		"moved back, still in the journal": {returns: true, lowOnSpace: true},
 	} {
 		for _, loss := range []diskmodel.LossMode{diskmodel.KeepPrefix, diskmodel.KeepSubset} {
 			t.Run(fmt.Sprint(name, " ", loss), func(t *testing.T) {
@@ -66,7 +66,7 @@ func (r removal) begin(t *testing.T) (w *world, g env.GroupID) {
 	}
 	w.sleep(2 * time.Second)
 	h := w.nodes[2]
-	if r.cramped { // the disk fills up when the journal has taken a spare, and before it can prepare another
+	if r.lowOnSpace { // the disk fills up when the journal has taken a spare, and before it can prepare another
 		full := false
 		h.onChange(func(s diskmodel.Step) {
 			full = full || (s.Kind == diskmodel.StepRename && strings.HasPrefix(s.Name, "journal/spare"))

@@ -17,26 +17,29 @@ func (m *managed) reportMoves() {
 	m.membersChanged = false
 	for placed := range m.state.Moving() {
 		p := m.n.byGroup[placed.Group]
-		if p == nil || p.settling || !p.leads() || !moveComplete(p.replica.Membership(), placed.Wish) {
+		if p == nil || p.settling || !p.leads() || !moveComplete(p.replica.Membership(), placed.Targets) {
 			continue
 		}
 		p.settling = true
 		p.replica.ReadBarrier(m.n.cfg.LostEvery, func(err error) {
 			p.settling = false
-			if now := p.replica.Membership(); err == nil && moveComplete(now, placed.Wish) {
-				m.submit(metadata.Settled{Group: placed.Group, Nodes: placed.Wish, ConfigIndex: now.Index, WishVersion: placed.WishVersion})
+			if now := p.replica.Membership(); err == nil && moveComplete(now, placed.Targets) {
+				m.submit(metadata.Settled{
+					Group: placed.Group, Nodes: placed.Targets, ConfigIndex: now.Index,
+					TargetsVersion: placed.TargetsVersion,
+				})
 			}
 		})
 	}
 }
 
 // moveComplete reports whether the members are exactly the target replicas, and all of them vote.
-func moveComplete(s membership.State, wish []env.NodeID) bool {
-	if s.Joint() || len(s.Members) != len(wish) {
+func moveComplete(s membership.State, targets []env.NodeID) bool {
+	if s.Joint() || len(s.Members) != len(targets) {
 		return false
 	}
 	for _, m := range s.Members {
-		if m.Learner || !slices.Contains(wish, m.Node) {
+		if m.Learner || !slices.Contains(targets, m.Node) {
 			return false
 		}
 	}

@@ -81,7 +81,7 @@ func (m *managed) updateNodes() {
 // inMetadataGroup reports whether a node is a member of the metadata group. A node that is being
 // removed still counts, because its vote may be necessary to commit its own removal.
 func (m *managed) inMetadataGroup(node env.NodeID) bool {
-	members := m.home.replica.Membership()
+	members := m.metadata.replica.Membership()
 	return slices.ContainsFunc(slices.Concat(members.Members, members.Outgoing), func(one membership.Member) bool { return one.Node == node })
 }
 
@@ -91,7 +91,7 @@ func (m *managed) inMetadataGroup(node env.NodeID) bool {
 // node may not know the address of any voter, and then cannot find the leader. The method `guide`
 // also calls sendVoters, when a node can be reached again.
 func (m *managed) sendVoters(to env.NodeID) {
-	for _, one := range m.home.replica.Membership().Members {
+	for _, one := range m.metadata.replica.Membership().Members {
 		i, known := slices.BinarySearchFunc(m.nodes, one.Node, compareNode)
 		if one.Learner || !known || one.Node == to {
 			continue
@@ -106,8 +106,8 @@ func (m *managed) sendVoters(to env.NodeID) {
 // it sends the other node the addresses of all voters. The other node may have restarted from an
 // old state in which it knows only nodes that have left the cluster since.
 func (m *managed) guide(to env.NodeID) {
-	one, member := m.home.replica.Membership().OnNode(m.n.cfg.Node)
-	if member && !one.Learner && m.home.serves() {
+	one, member := m.metadata.replica.Membership().OnNode(m.n.cfg.Node)
+	if member && !one.Learner && m.metadata.serves() {
 		m.sendVoters(to)
 	}
 }
@@ -115,7 +115,7 @@ func (m *managed) guide(to env.NodeID) {
 // guideSilent lets the controller guide the nodes that it can reach, but does not hear. They may not know it: it may
 // have had no vote yet when they connected, or its message may have been lost.
 func (m *managed) guideSilent() {
-	if !m.home.replica.Leading() {
+	if !m.metadata.replica.Leading() {
 		return
 	}
 	for _, one := range m.nodes {
@@ -135,7 +135,7 @@ func (m *managed) receiveVoter(from env.NodeID, data []byte) {
 		m.n.drop(drops.MessageMalformed, from)
 		return
 	}
-	if m.home.serves() && m.home.leader() != 0 {
+	if m.metadata.serves() && m.metadata.leader() != 0 {
 		return
 	}
 	m.guides = merge(m.guides, NodeInfo{ID: one.Node, Address: one.Address, Rack: one.Rack})

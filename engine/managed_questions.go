@@ -53,7 +53,7 @@ func (m *managed) repeatQuestions(now time.Duration) {
 // sendQuestion sends a question if it is time to send or repeat it, and gives it up after its
 // deadline.
 func (m *managed) sendQuestion(q *question, now time.Duration) {
-	leader := m.home.leader()
+	leader := m.metadata.leader()
 	switch {
 	case now >= q.deadline:
 		m.settleQuestion(q.id, nil)
@@ -118,7 +118,7 @@ func (m *managed) failQuestions() {
 func (m *managed) reply(data []byte, done func(*wire.Answer)) {
 	if len(data) == 0 {
 		m.n.ReadBarrier(metadataGroup, askAgain, func(c Code) {
-			o := &wire.Answer{Index: m.home.replica.AppliedIndex()}
+			o := &wire.Answer{Index: m.metadata.replica.AppliedIndex()}
 			if c != None {
 				o = &wire.Answer{Code: wire.NotHere}
 			}
@@ -167,7 +167,7 @@ func (m *managed) receiveQuestion(from env.NodeID, o *wire.Request) {
 			}
 			m.n.Send(from, wire.Message{Group: metadataGroup, Control: answer})
 		})
-	case m.home.replica.Leading():
+	case m.metadata.replica.Leading():
 		if c, err := metadata.DecodeCommand(o.Data); err == nil {
 			m.accept(c)
 		} else {
@@ -217,7 +217,7 @@ func (m *managed) checkBarriers() {
 	m.barriers = nil
 	for _, b := range pending {
 		switch {
-		case m.home.serves() && m.home.replica.AppliedIndex() >= b.index:
+		case m.metadata.serves() && m.metadata.replica.AppliedIndex() >= b.index:
 			b.done(None)
 		case now >= b.deadline:
 			b.done(RequestTimedOut)

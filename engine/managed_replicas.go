@@ -73,7 +73,7 @@ func (n *Node) eachLog(t *env.Task, count int, body func(t *env.Task, i int) err
 func (m *managed) hosted() []control.Hosted {
 	out := make([]control.Hosted, 0, len(m.n.replicated)+len(m.n.unreplicated))
 	for p := range m.n.hosted() {
-		if p != m.home {
+		if p != m.metadata {
 			out = append(out, control.Hosted{Group: p.spec.Group, Vacant: p.vacant(), Silent: p.silent(), Ended: p.ended})
 		}
 	}
@@ -129,7 +129,7 @@ func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
 	if len(fresh) == 0 {
 		return nil
 	}
-	if n.journal.Cramped() {
+	if n.journal.LowOnSpace() {
 		return env.ErrNoSpace
 	}
 	if err := makeMachineDirs(t, n.env.Disk, genesis); err != nil {
@@ -206,7 +206,7 @@ func (m *managed) removeReplicas(t *env.Task, groups []env.GroupID) error {
 		return nil
 	}
 	n := m.n
-	cramped := n.journal.Cramped()
+	lowOnSpace := n.journal.LowOnSpace()
 	var ended []env.GroupID
 	for _, g := range groups {
 		p := n.partitionOf(g)
@@ -230,10 +230,10 @@ func (m *managed) removeReplicas(t *env.Task, groups []env.GroupID) error {
 		}
 		ended = append(ended, g)
 	}
-	// If `cramped` is true, the disk is full, and removing the groups from the journal would use up
+	// If `lowOnSpace` is true, the disk is full, and removing the groups from the journal would use up
 	// the journal's last prepared file. So only the files of the replicas are removed then, which
 	// may make room. The groups stay in the journal until the next attempt.
-	if cramped {
+	if lowOnSpace {
 		if err := m.removeFiles(t, ended); err != nil {
 			return err
 		}

@@ -12,11 +12,11 @@ import (
 // submit sends a command of this node to the controller. The command may get lost, so the caller
 // must check whether it has taken effect, and submit it again if not.
 func (m *managed) submit(c metadata.Command) {
-	if m.home.replica.Leading() {
+	if m.metadata.replica.Leading() {
 		m.accept(c)
 		return
 	}
-	if leader := m.home.replica.Leader(); leader != 0 && leader != m.n.cfg.Node {
+	if leader := m.metadata.replica.Leader(); leader != 0 && leader != m.n.cfg.Node {
 		request := &wire.Request{Data: metadata.AppendCommand(nil, c)}
 		m.n.Send(leader, wire.Message{Group: metadataGroup, Control: request})
 	}
@@ -53,13 +53,13 @@ func (m *managed) register() {
 		}
 	}
 	known, announced := m.state.Node(n.cfg.Node)
-	first := homeSpec(&n.cfg.Topology).on(n.cfg.Node) != 0
+	first := metadataSpec(&n.cfg.Topology).on(n.cfg.Node) != 0
 	now := metadata.RegisterNode{Node: known.ID, Address: known.Address, Rack: known.Rack, Disk: known.Disk, Incarnation: known.Incarnation}
 	n.rollback.CheckIncarnation(known.Disk, known.Incarnation)
-	if !announced && !first || now == me || known.State == metadata.Gone || !m.home.serves() {
+	if !announced && !first || now == me || known.State == metadata.Gone || !m.metadata.serves() {
 		return
 	}
-	if m.home.replica.Leader() == 0 && announced && known.Address != me.Address {
+	if m.metadata.replica.Leader() == 0 && announced && known.Address != me.Address {
 		m.announceMove(me)
 		return
 	}

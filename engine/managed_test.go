@@ -163,7 +163,7 @@ func (w *world) settled(topic string, on ...env.NodeID) {
 			return false
 		}
 		for p := range s.Partitions(s.Topic(topic)) {
-			for _, n := range p.Wish {
+			for _, n := range p.Targets {
 				if !slices.Contains(on, n) {
 					return false
 				}
@@ -293,7 +293,7 @@ func TestPreferredLeadersLead(t *testing.T) {
 	preferred := func() bool {
 		s := w.nodes[0].node.Cluster()
 		for p := range s.Partitions(s.Topic("a")) {
-			if !slices.Contains(w.nodes[p.Wish[0]-1].led(), p.Group) {
+			if !slices.Contains(w.nodes[p.Targets[0]-1].led(), p.Group) {
 				return false
 			}
 		}

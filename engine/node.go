@@ -119,14 +119,14 @@ type Node struct {
 
 	// These fields have what this node knows about the processes, settings, clocks and free space of
 	// the cluster's nodes.
-	peers       *peers.Table
-	memberLists peers.Members // memory for Node.members
-	rollback    *rollback.Detector
-	announcing  announcing
-	settings    settings
-	clock       *clocks.Cluster
-	space       space
-	handing     handing
+	peers           *peers.Table
+	memberLists     peers.Members // memory for Node.members
+	rollback        *rollback.Detector
+	announcing      announcing
+	settings        settings
+	clock           *clocks.Cluster
+	space           space
+	leaderTransfers leaderTransfers
 
 	readiness *readiness.Tracker
 	guide     *Guide
@@ -162,7 +162,7 @@ func newNode(e env.Env, cfg Config, events Events) *Node {
 	}
 	n.peers = newPeers(n)
 	n.disk = &watchedDisk{Disk: e.Disk, full: n.lackedRoom, fail: n.fail}
-	n.env.Disk = insistingDisk{n.disk, n}
+	n.env.Disk = retryingDisk{n.disk, n}
 	n.forwarder = newForwarder(n.forwarderEnv())
 	n.reads = reads.NewQueue(cfg.FetchBytes)
 	n.window = admit.NewWindow[produceCall](admit.Config{

@@ -36,7 +36,7 @@ func (n *Node) ownService() announce.Service {
 		s.Flags |= announce.PortClosed
 	}
 	justOpened := n.readiness.PortOpen() && n.readiness.PortOpenFor() < redialedWithin
-	if n.peers.Mends(now) || (n.cfg.servesKafka() && justOpened) {
+	if n.peers.FlapDamped(now) || (n.cfg.servesKafka() && justOpened) {
 		s.Flags |= announce.Returning
 	}
 	return s
@@ -75,8 +75,8 @@ func (n *Node) announce(to env.NodeID) {
 		note.Service.Received = n.peers.Received(to)
 		note.Relayed = n.peers.RelayTo(to, n.env.Clock.Monotonic())
 	}
-	if m := n.managed; m != nil && m.home.replica.Leading() {
-		n.peers.TellOffline(&note, m.home.replica.Term())
+	if m := n.managed; m != nil && m.metadata.replica.Leading() {
+		n.peers.TellOffline(&note, m.metadata.replica.Term())
 	}
 	n.Send(to, wire.Message{Control: &wire.NodeStatus{DiskFull: n.space.out, Note: note.Append(nil)}})
 }
@@ -107,7 +107,7 @@ func (n *Node) presumes(id env.NodeID, f announce.Feature) bool {
 		return false
 	case f <= announce.LastReleased:
 		return true
-	case m == nil || m.state == nil || m.caughtUp != m.home.opens: // an old copy of the metadata may lack the node
+	case m == nil || m.state == nil || m.caughtUp != m.metadata.opens: // an old copy of the metadata may lack the node
 		return false
 	default:
 		_, registered := m.state.Node(id)

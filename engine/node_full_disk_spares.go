@@ -13,7 +13,7 @@ import (
 // need room: logs, checkpoints, compactions, snapshots, repairs, new replicas and the files of a user's
 // state machine. All of these write through a watchedDisk, and try again after a failure.
 //
-// For a rename or a removal, the journal also gives up its other spares (see insistingDisk).
+// For a rename or a removal, the journal also gives up its other spares (see retryingDisk).
 
 // yieldFor is how long the journal keeps no additional spares after the disk has refused something.
 const yieldFor = time.Second
@@ -36,33 +36,33 @@ func (n *Node) makeRoom(t *env.Task) (made bool) {
 	return made
 }
 
-// insistingDisk is the disk of all parts of a node but the journal. Their renames and removals come when a change can
+// retryingDisk is the disk of all parts of a node but the journal. Their renames and removals come when a change can
 // no longer be undone, or are the way to more room. So one that lacks room is repeated, and the journal makes room if
 // that is not enough. Other operations overtake it meanwhile, as if it had been requested later.
-type insistingDisk struct {
+type retryingDisk struct {
 	*watchedDisk
 	n *Node
 }
 
-func (d insistingDisk) Rename(from, to string, done func(error)) {
-	d.insist(func(result func(error)) { d.watchedDisk.Rename(from, to, result) }, done)
+func (d retryingDisk) Rename(from, to string, done func(error)) {
+	d.retry(func(result func(error)) { d.watchedDisk.Rename(from, to, result) }, done)
 }
 
-func (d insistingDisk) Remove(name string, done func(error)) {
-	d.insist(func(result func(error)) { d.watchedDisk.Remove(name, result) }, done)
+func (d retryingDisk) Remove(name string, done func(error)) {
+	d.retry(func(result func(error)) { d.watchedDisk.Remove(name, result) }, done)
 }
 
 // RemoveSlowly implements env.Disk.
-func (d insistingDisk) RemoveSlowly(name string, done func(error)) {
-	d.insist(func(result func(error)) { d.watchedDisk.RemoveSlowly(name, result) }, done)
+func (d retryingDisk) RemoveSlowly(name string, done func(error)) {
+	d.retry(func(result func(error)) { d.watchedDisk.RemoveSlowly(name, result) }, done)
 }
 
-func (d insistingDisk) insist(operation func(result func(error)), done func(error)) {
+func (d retryingDisk) retry(operation func(result func(error)), done func(error)) {
 	d.attempt(1, operation, done)
 }
 
 // attempt makes the attempt with the given number, which counts from 1.
-func (d insistingDisk) attempt(number int, operation func(result func(error)), done func(error)) {
+func (d retryingDisk) attempt(number int, operation func(result func(error)), done func(error)) {
 	operation(func(err error) {
 		n := d.n
 		refused := errors.Is(err, env.ErrNoSpace)

@@ -35,7 +35,7 @@ func (n *Node) handsOver(p *partition) bool {
 	if p.leader() != n.cfg.Node {
 		return p.leader() == 0 && now < p.leadership.transferUntil
 	}
-	if p.canTransfer(now) && p.bestSuccessor(n.isFull) < standingStops {
+	if p.canTransfer(now) && p.bestSuccessor(n.isFull) < priorityStopping {
 		p.beganTransfer(now)
 		p.transferAway(n.isFull)
 	}

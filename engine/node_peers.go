@@ -57,10 +57,10 @@ func (n *Node) takesPart(node env.NodeID) bool {
 
 // appendVoters appends the nodes with a vote in the metadata group, if this node's replica of it serves.
 func (m *managed) appendVoters(nodes []env.NodeID) []env.NodeID {
-	if !m.home.serves() {
+	if !m.metadata.serves() {
 		return nodes
 	}
-	for _, member := range m.home.replica.Membership().Members {
+	for _, member := range m.metadata.replica.Membership().Members {
 		if !member.Learner {
 			nodes = append(nodes, member.Node)
 		}
@@ -74,7 +74,7 @@ func (n *Node) trackSilence(now time.Duration) {
 	m := n.managed
 	if m == nil {
 		n.peers.TickSilence(!n.peers.CutOff(), 0, n.members(), now)
-	} else if n.peers.TickSilence(m.home.replica.Leading(), m.home.replica.Term(), n.members(), now) {
+	} else if n.peers.TickSilence(m.metadata.replica.Leading(), m.metadata.replica.Term(), n.members(), now) {
 		n.announceToAll()
 	}
 }

@@ -33,7 +33,7 @@ func (n *Node) probeBytes() int {
 
 // probeLinks is called at each tick.
 func (n *Node) probeLinks(now time.Duration) {
-	if !n.handing.probes.Passed(now, lookForHeldUpEvery) {
+	if !n.leaderTransfers.probes.Passed(now, lookForHeldUpEvery) {
 		return
 	}
 	heldUp := slices.ContainsFunc(n.ticking, func(p *partition) bool { return p.replica.HeldUp(heldUpAfter) })

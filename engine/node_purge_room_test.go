@@ -8,9 +8,9 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
-// newCrampedWorld deletes the secret records of three nodes. Then it leaves the first two less room than a
+// newWorldLowOnSpace deletes the secret records of three nodes. Then it leaves the first two less room than a
 // journal file takes, and no additional spares. If the third is down, they keep their files for it.
-func newCrampedWorld(t *testing.T, thirdIsDown bool) *purgeWorld {
+func newWorldLowOnSpace(t *testing.T, thirdIsDown bool) *purgeWorld {
 	t.Helper()
 	w := newPurgeWorld(t, 3, 1)
 	if thirdIsDown {
@@ -45,7 +45,7 @@ func TestAPurgeDoesNotFillANearlyFullDisk(t *testing.T) {
 		{name: "beside a trickle", down: true, producing: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newCrampedWorld(t, c.down)
+			w := newWorldLowOnSpace(t, c.down)
 			w.sleep(3*time.Minute + 50*time.Second) // the purge is about to begin
 			fullSeconds := 0
 			for second := range 120 {

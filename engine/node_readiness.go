@@ -51,12 +51,12 @@ func newReadiness(n *Node, view *nodeview.View) *readiness.Tracker {
 	}
 	if m := n.managed; m != nil {
 		e.Metadata = readiness.Metadata{
-			Synced: func() bool { return m.state != nil && m.caughtUp == m.home.opens },
+			Synced: func() bool { return m.state != nil && m.caughtUp == m.metadata.opens },
 			Sync:   func() bool { return m.state != nil && m.hasBeenCurrent() },
 			Barrier: func(timeout time.Duration, done func(bool)) {
 				n.ClusterBarrier(timeout, func(c Code) { done(c == None) })
 			},
-			ShouldVote: func() bool { return slices.Contains(m.home.wish().Voters, n.cfg.Node) },
+			ShouldVote: func() bool { return slices.Contains(m.metadata.targets().Voters, n.cfg.Node) },
 			MayHaveRun: func(node env.NodeID) bool {
 				registered, _ := m.state.Node(node)
 				return registered.Disk != 0

@@ -45,7 +45,7 @@ func (n *Node) Receive(from env.NodeID, lane env.Lane, b []byte) {
 			n.receiveControl(&frame, p, m)
 		case p != nil:
 			detach(m.Raft.GetEntries(), len(b))
-			p.noteArrears(from, m.Raft, now)
+			p.noteApplyLag(from, m.Raft, now)
 			p.askNewLeader(m.Raft)
 			if p.phase == phaseRepairing {
 				p.noteSign(m.Raft)
@@ -155,7 +155,7 @@ func (p *partition) receiveControl(f *wire.Frame, c wire.Control) {
 		p.replica.ReceiveControl(f.From, o)
 	case *wire.Leaving:
 		p.replica.ReceiveControl(f.From, o)
-		if m := p.node.managed; m != nil && p == m.home && !p.replica.Leading() {
+		if m := p.node.managed; m != nil && p == m.metadata && !p.replica.Leading() {
 			// The sender asks whether its replica was removed. If the sender knows of the removal
 			// already, it asks whether the replica may stop. Only the leader can answer these
 			// questions. The sender may be unable to find the leader, so this node sends it the

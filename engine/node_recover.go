@@ -74,7 +74,7 @@ func (n *Node) open(t *env.Task, groups []journal.Recovered) error {
 		return nil
 	}
 	n.ship.Prefer(metadataGroup)
-	if err := n.managed.home.open(t, groups[0]); err != nil {
+	if err := n.managed.metadata.open(t, groups[0]); err != nil {
 		return err
 	}
 	n.managed.checkState()

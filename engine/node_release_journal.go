@@ -35,8 +35,8 @@ const laggardsFor = 250 * time.Millisecond
 const (
 	// laggardsForEach is the number of waiting groups for which Config.CheckpointsAtOnce is meant.
 	laggardsForEach = 16
-	// mostHurry is the largest multiple of Config.CheckpointsAtOnce.
-	mostHurry = 32
+	// maxCheckpointFactor is the largest multiple of Config.CheckpointsAtOnce.
+	maxCheckpointFactor = 32
 )
 
 // checkpointsAtOnce returns how many checkpoints may run. If many groups wait, their checkpoints are small, and
@@ -44,8 +44,8 @@ const (
 // fills from three eighths to three quarters: the later a group makes its checkpoint, the fewer it needs.
 func (n *Node) checkpointsAtOnce() int {
 	begin := n.cfg.Journal.MaxBytes / 8 * 3
-	hurry := int((n.journal.Needed() - begin) * mostHurry / begin)
-	return n.cfg.CheckpointsAtOnce * max(1, min(hurry, len(n.release.groups)/laggardsForEach, mostHurry))
+	factor := int((n.journal.Needed() - begin) * maxCheckpointFactor / begin)
+	return n.cfg.CheckpointsAtOnce * max(1, min(factor, len(n.release.groups)/laggardsForEach, maxCheckpointFactor))
 }
 
 func (n *Node) releaseNext() {

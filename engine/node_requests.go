@@ -78,7 +78,7 @@ func (n *Node) replicaNodes(g env.GroupID) (nodes []env.NodeID) {
 	if n.managed != nil {
 		if s := n.managed.current(); s != nil {
 			if p := s.Partition(g); p != nil {
-				return slices.Clone(p.Wish)
+				return slices.Clone(p.Targets)
 			}
 		}
 		return nil

@@ -43,7 +43,7 @@ func (n *Node) endQuarantineIfAlone() {
 	promises := func(p *partition) bool {
 		return p.replica.Fenced() == nil && (!p.serves() || len(p.replica.Membership().Members) > 1)
 	}
-	alone := len(n.nodes()) == 1 && (n.managed == nil || !promises(n.managed.home))
+	alone := len(n.nodes()) == 1 && (n.managed == nil || !promises(n.managed.metadata))
 	if alone || !slices.ContainsFunc(n.replicated, promises) {
 		n.rollback.EndQuarantine()
 	}

@@ -142,7 +142,7 @@ func (n *Node) remains(t *env.Task) (r Remains, err error) {
 	for _, p := range n.replicated {
 		rec := n.journal.Group(p.spec.Group)
 		if n.managed != nil {
-			if p.follow(n.managed.state); p.placed == nil && p != n.managed.home {
+			if p.follow(n.managed.state); p.placed == nil && p != n.managed.metadata {
 				p.spec.Groups = n.storesGroups(t, p.spec.Group) // the metadata may be older than the group
 			}
 		}
@@ -151,7 +151,7 @@ func (n *Node) remains(t *env.Task) (r Remains, err error) {
 		if err != nil {
 			return r, err
 		}
-		if n.managed != nil && p == n.managed.home {
+		if n.managed != nil && p == n.managed.metadata {
 			if !c.Usable {
 				return r, fmt.Errorf("%w of the cluster's metadata: %s", ErrNoCopy, c.Problem)
 			}
@@ -351,7 +351,7 @@ func (n *Node) continueAlone(t *env.Task, r *Remains) error {
 // givesOutIDs reports whether the group counts the ids of topics or the epochs of producers. It must then know of a
 // takeover even if it needs no other node, because the directory may be a backup.
 func (p *partition) givesOutIDs() bool {
-	return p.spec.Groups || (p.node.managed != nil && p == p.node.managed.home)
+	return p.spec.Groups || (p.node.managed != nil && p == p.node.managed.metadata)
 }
 
 // sole returns the parameters with which a group continues on this node alone.
@@ -366,7 +366,7 @@ func (p *partition) sole(r *Remains, c *LastCopy) replica.Sole {
 				s.Learners = append(s.Learners, one.Node)
 			}
 		}
-	case p == n.managed.home:
+	case p == n.managed.metadata:
 		n.managed.state = stateOf(p.machine)
 		r.Others = n.givenUp()
 		s.Commands = n.managed.aloneCommands(r)

@@ -83,7 +83,7 @@ func (n *Node) needTicks(p *partition) {
 // tickPartitions gives a tick to the replicated partitions that need it.
 func (n *Node) tickPartitions() {
 	if n.idle != nil {
-		for _, r := range n.idle.Roused() {
+		for _, r := range n.idle.Woken() {
 			if p := n.byGroup[r.Group()]; p != nil {
 				n.needTicks(p)
 			}
@@ -112,7 +112,7 @@ func (p *partition) needsTicks() bool {
 	switch {
 	case p.ended:
 		return false
-	case !p.replica.Resting() || len(p.fetches.waiting)+len(p.early) > 0:
+	case !p.replica.Quiescent() || len(p.fetches.waiting)+len(p.early) > 0:
 		return true
 	case !p.admission.Idle():
 		return true

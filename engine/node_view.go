@@ -42,7 +42,7 @@ func (p *partition) view() nodeview.Replica {
 	self := p.node.cfg.Node
 	v := nodeview.Replica{
 		Group: p.spec.Group, Topic: p.spec.Topic, Partition: p.spec.Partition, Unreplicated: p.spec.Unreplicated,
-		Target: p.placed == nil || slices.Contains(p.placed.Wish, self), MinISR: p.spec.MinISR, MaxLag: p.lag(),
+		Target: p.placed == nil || slices.Contains(p.placed.Targets, self), MinISR: p.spec.MinISR, MaxLag: p.lag(),
 		State: string(p.phase.state()), Serves: p.serves(), Differs: p.phase == phaseDiffers, Removed: p.ended,
 		OutOfService: p.phase == phaseAbandoned || (p.phase == phaseFenced && !replaceable(p.why)),
 	}

@@ -61,7 +61,7 @@ type partition struct {
 	awaited    awaited
 	fetches    fetches
 	referrals  []referral // the newest fetches that this leader has referred to followers
-	arrears    arrears
+	applyLag   applyLag
 	permits    permits
 	retention  retention
 	compaction compaction
@@ -108,16 +108,18 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 		Accepts: p.roomFor, Fills: p.fills, Begun: n.Begun,
 		MaxMessageBytes: min(int64(n.cfg.FrameBytes), 2*n.cfg.Journal.FileBytes), Recycle: n.commands.give,
 		Compares: n.compares, DigestTime: n.digestTime, Stopped: p.differs, Dropped: &n.dropped,
-		Leaving: n.peers.Leaving, Shuns: p.shuns, Hurry: func(d time.Duration) { n.ship.Hurry(p.spec.Group, d) },
+		Leaving: n.peers.Leaving, LowPriority: p.lowPriority,
+		Unthrottle: func(d time.Duration) { n.ship.Unthrottle(p.spec.Group, d) },
 	}
 	if n.managed != nil {
-		config.Wish = p.wish
+		config.Targets = p.targets
 		if p.spec.Group != metadataGroup {
 			// A takeover may have lost an earlier partition with this name, whose leader epochs clients remember.
-			config.FirstTerm = n.managed.home.replica.TakeOverTerm()
+			config.FirstTerm = n.managed.metadata.replica.TakeOverTerm()
 		}
 	}
-	p.replica, p.arrears = replica.New(config), arrears{}
+	p.replica = replica.New(config)
+	p.applyLag = applyLag{}
 	n.needTicks(p)
 	p.opens++
 	p.enter(phaseOpening, nil)

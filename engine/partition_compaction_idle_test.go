@@ -85,7 +85,7 @@ func TestCompactionNeedsNoFurtherRecord(t *testing.T) {
 			h := w.leaderOfTopic("a")
 			before := h.traced(env.EventCompacted)
 			w.sleep(20 * time.Second)
-			resting := h.node.Replica(h.statusOf("a", 0).Group).Resting()
+			resting := h.node.Replica(h.statusOf("a", 0).Group).Quiescent()
 			if more := h.traced(env.EventCompacted) - before; more > 0 || (name == "undisturbed" && !resting) {
 				t.Errorf("%d compactions of a clean log; quiescent: %v", more, resting)
 			}

@@ -346,7 +346,7 @@ func TestReplicasAreComparedOnceAllTheirNodesKnowIt(t *testing.T) {
 	w.sleep(5 * time.Second)
 	w.forge(1)
 	w.sleep(20 * time.Second)
-	if !w.isWhole() || !w.nodes[0].node.Replica(1).Resting() {
+	if !w.isWhole() || !w.nodes[0].node.Replica(1).Quiescent() {
 		t.Fatalf("with an old node, the group must serve and quiesce: %s", w.states())
 	}
 	w.watch, w.rewrite = nil, nil

@@ -90,27 +90,27 @@ func (p *partition) checkReader(r *FetchRequest) error {
 // keepsUp reports whether this replica is a follower whose log is recent enough for readers.
 func (p *partition) keepsUp() bool {
 	lag := p.readerLag()
-	late := p.replica.AppliedIndex() < p.arrears.index && p.node.env.Clock.Monotonic()-p.arrears.since > lag
+	late := p.replica.AppliedIndex() < p.applyLag.index && p.node.env.Clock.Monotonic()-p.applyLag.since > lag
 	return !late && p.serves() && !p.ended && p.replica.Follows() &&
 		p.node.peers.ConnectedAndHeardWithin(p.leader(), lag, p.node.env.Clock.Monotonic())
 }
 
-// arrears measures how long a follower takes to apply what its leader has committed. The in-sync set does
+// applyLag measures how long a follower takes to apply what its leader has committed. The in-sync set does
 // not tell a follower that it lags: the entry that removes it comes after the entries that it lacks.
-type arrears struct {
+type applyLag struct {
 	index uint64        // a commit index of the leader
 	since time.Duration // when this node learned of it
 }
 
-// noteArrears is called for each raft message, even if there is no room for its entries. It ignores
+// noteApplyLag is called for each raft message, even if there is no room for its entries. It ignores
 // heartbeats, whose commit index is never beyond the log of the receiver.
-func (p *partition) noteArrears(from env.NodeID, m *raftpb.Message, now time.Duration) {
+func (p *partition) noteApplyLag(from env.NodeID, m *raftpb.Message, now time.Duration) {
 	index, applied := m.GetSnapshot().GetMetadata().GetIndex(), p.replica.AppliedIndex()
 	if m.GetType() == raftpb.MsgApp {
 		index = m.GetCommit()
 	}
-	if index > applied && applied >= p.arrears.index && from == p.replica.Leader() {
-		p.arrears = arrears{index, now}
+	if index > applied && applied >= p.applyLag.index && from == p.replica.Leader() {
+		p.applyLag = applyLag{index, now}
 	}
 }
 
@@ -169,7 +169,7 @@ func (n *Node) placedOn(topic string, number int32) (nodes []env.NodeID) {
 		return nil
 	}
 	if n.managed != nil {
-		return n.managed.current().Partition(spec.Group).Wish
+		return n.managed.current().Partition(spec.Group).Targets
 	}
 	for _, one := range spec.Replicas {
 		nodes = append(nodes, one.Node)

@@ -179,7 +179,7 @@ const (
 // noteMisplaced adds the partition to the list managed.misplaced if another node should lead it
 // instead of this node.
 func (m *managed) noteMisplaced(p *partition) {
-	if !p.leadership.misplaced && p.placed.Wish[0] != m.n.cfg.Node {
+	if !p.leadership.misplaced && p.placed.Targets[0] != m.n.cfg.Node {
 		p.leadership.misplaced = true
 		m.misplaced = append(m.misplaced, p)
 	}
@@ -195,7 +195,8 @@ func (m *managed) transferToPreferred(now time.Duration) {
 	left, all := m.n.cfg.LeadersAtOnce, m.misplaced
 	m.misplaced = nil
 	for _, p := range all {
-		if p.leadership.misplaced = !p.ended && p.placed.Wish[0] != m.n.cfg.Node && p.leads(); !p.leadership.misplaced {
+		p.leadership.misplaced = !p.ended && p.placed.Targets[0] != m.n.cfg.Node && p.leads()
+		if !p.leadership.misplaced {
 			p.leadership.giveBackAt = 0
 			continue
 		}
@@ -214,7 +215,7 @@ func (m *managed) stopLeadingIfRemoved(now time.Duration) {
 		return
 	}
 	for _, p := range m.n.replicated {
-		if p != m.home && p.mayTransfer(now) {
+		if p != m.metadata && p.mayTransfer(now) {
 			p.transferAway(m.n.isFull)
 		}
 	}
@@ -223,7 +224,7 @@ func (m *managed) stopLeadingIfRemoved(now time.Duration) {
 // seemsRemoved reports whether the metadata group has removed this node's replica, and has not taken a new one. A node
 // that was away when it was removed from the cluster learns no more than that.
 func (m *managed) seemsRemoved(now time.Duration) bool {
-	h := m.home
+	h := m.metadata
 	return h != nil && !h.serves() && errors.Is(h.why, replica.ErrRemoved) &&
 		now-h.replacement.fencedAt >= m.n.transferTimeout()
 }
@@ -238,7 +239,7 @@ func (p *partition) giveBack(now time.Duration) bool {
 		}
 		l.giveBackAt = now + preferredAfter<<min(l.tries, maxDoublings)
 	}
-	to := p.placed.Wish[0]
+	to := p.placed.Targets[0]
 	if on, _ := p.node.managed.state.Node(to); on.State == metadata.Gone {
 		// The preferred node was removed from the cluster, so clients could not find it, even if it
 		// still runs.

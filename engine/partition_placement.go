@@ -25,7 +25,7 @@ type placement struct {
 
 // follow updates the placement and the settings of the partition from the metadata s.
 func (p *partition) follow(s *metadata.State) {
-	if p == p.node.managed.home || s == nil {
+	if p == p.node.managed.metadata || s == nil {
 		return
 	}
 	placed := s.Partition(p.spec.Group)
@@ -36,7 +36,7 @@ func (p *partition) follow(s *metadata.State) {
 	if placed == p.placed && topic == p.topic {
 		return
 	}
-	if p.placed == nil || p.placed.WishVersion != placed.WishVersion {
+	if p.placed == nil || p.placed.TargetsVersion != placed.TargetsVersion {
 		p.moveCheck = nil // what was verified for an earlier move does not count
 	}
 	p.placed, p.topic, p.configs = placed, topic, s.ConfigsOf(placed)
@@ -67,24 +67,24 @@ func (p *partition) lag() time.Duration {
 	return time.Duration(ms) * time.Millisecond
 }
 
-// wish returns the target replicas of the partition's group.
-func (p *partition) wish() replica.Wish {
+// targets returns the target replicas of the partition's group.
+func (p *partition) targets() replica.Targets {
 	m := p.node.managed
 	switch {
 	case m == nil || m.state == nil:
-		return replica.Wish{}
-	case p == m.home:
+		return replica.Targets{}
+	case p == m.metadata:
 		members := p.replica.Membership()
-		voters, learners := control.Home(m.state, members, m.controller.Silent)
+		voters, learners := control.MetadataTargets(m.state, members, m.controller.Silent)
 		late := control.LateNodes(m.state, members, m.controller.FirstNodes(), m.controller.Silent)
 		learners = append(learners, late...)
-		return replica.Wish{Voters: voters, Learners: learners, Lost: p.gone(), Verifier: p}
+		return replica.Targets{Voters: voters, Learners: learners, Lost: p.gone(), Verifier: p}
 	case p.placed == nil || p.topic.Deleting:
-		return replica.Wish{}
+		return replica.Targets{}
 	case !p.placed.Moving():
-		return replica.Wish{Voters: p.placed.Wish, Verifier: p}
+		return replica.Targets{Voters: p.placed.Targets, Verifier: p}
 	default:
-		return replica.Wish{Voters: p.placed.Wish, Lost: p.gone(), Verifier: p}
+		return replica.Targets{Voters: p.placed.Targets, Lost: p.gone(), Verifier: p}
 	}
 }
 
@@ -102,7 +102,8 @@ func (p *partition) gone() (nodes []env.NodeID) {
 // wanted reports whether the group should have a replica on this node, as far as this node knows.
 func (p *partition) wanted() bool {
 	m := p.node.managed
-	return m == nil || p == m.home || !p.ended && p.placed != nil && !p.topic.Deleting && slices.Contains(p.placed.Wish, p.node.cfg.Node)
+	return m == nil || p == m.metadata ||
+		(!p.ended && p.placed != nil && !p.topic.Deleting && slices.Contains(p.placed.Targets, p.node.cfg.Node))
 }
 
 // others returns the other nodes that may have a replica of the group.
@@ -114,7 +115,7 @@ func (p *partition) others() (nodes []env.NodeID) {
 		if p.placed != nil {
 			nodes = p.placed.Holders()
 		}
-		if p == m.home {
+		if p == m.metadata {
 			for _, one := range m.nodes {
 				nodes = append(nodes, one.ID)
 			}

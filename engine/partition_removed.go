@@ -34,7 +34,7 @@ func (p *partition) askWhetherRemoved(now time.Duration) {
 		return
 	}
 	every := n.cfg.LostEvery
-	if n.managed != nil && p == n.managed.home && p.learns() && p.replica.LeaderSilentFor() < n.transferTimeout() {
+	if n.managed != nil && p == n.managed.metadata && p.learns() && p.replica.LeaderSilentFor() < n.transferTimeout() {
 		// Learners of the metadata group ask less often while they hear their leader. In a large cluster,
 		// most nodes are such learners all the time, so their requests would be too many.
 		every *= 10

@@ -102,12 +102,12 @@ func lacksCheckpoint(err error) bool {
 // repaired or replaced all the same.
 func (p *partition) mayBeRemoved() bool {
 	m := p.node.managed
-	if m == nil || p == m.home {
+	if m == nil || p == m.metadata {
 		return false
 	}
-	home := p.node.journal.Group(m.home.spec.Group)
-	_, member := m.home.replica.Membership().Member(m.home.replica.Self())
-	knewMore := home.HardState.Commit < home.Last || !member
+	recovered := p.node.journal.Group(m.metadata.spec.Group)
+	_, member := m.metadata.replica.Membership().Member(m.metadata.replica.Self())
+	knewMore := recovered.HardState.Commit < recovered.Last || !member
 	return !p.wanted() || knewMore || p.node.journal.Group(p.spec.Group).Fenced != nil
 }
 
@@ -268,7 +268,7 @@ func (p *partition) needsSilentReplica() bool {
 	if p.placed == nil {
 		return needs(append(p.others(), n.cfg.Node))
 	}
-	return needs(p.placed.Wish) || needs(p.placed.Before)
+	return needs(p.placed.Targets) || needs(p.placed.Before)
 }
 
 // needsSilentVoter reports whether some voters are silent, and those that are able are no majority.

@@ -34,22 +34,22 @@ func (p *partition) othersCanReplace() bool {
 	if now < p.repair.signs.leader {
 		return true
 	}
-	wish := append(p.others(), n.cfg.Node)
+	targets := append(p.others(), n.cfg.Node)
 	var before, tried []env.NodeID
 	if p.placed != nil {
-		wish = p.placed.Wish
+		targets = p.placed.Targets
 		before = p.placed.Before
 		tried = p.placed.Tried
 	}
 	// The survivor of two voters has no quorum, but goes on once the other reports its loss (partition_survivor.go).
 	// That does not hold during a move, when the voters are not known.
-	if now < p.repair.signs.candidate && before == nil && len(wish) == 2 {
+	if now < p.repair.signs.candidate && before == nil && len(targets) == 2 {
 		return true
 	}
 	// A replica that a move has removed hears no leader, so a reachable majority of the earlier replicas is enough.
 	// That does not hold if this node is one of them or was a target since, because the others may then have no copy.
 	if before == nil {
-		before = wish
+		before = targets
 	}
 	if slices.Contains(before, n.cfg.Node) || slices.Contains(tried, n.cfg.Node) {
 		return false

@@ -322,7 +322,7 @@ func (p *partition) lost(from env.NodeID, o *wire.Lost) {
 	}
 	grant, ok := p.replica.Lost(report)
 	p.outliveReported(report)
-	if m := p.node.managed; m != nil && p == m.home && !ok && !p.replica.Leading() {
+	if m := p.node.managed; m != nil && p == m.metadata && !ok && !p.replica.Leading() {
 		m.sendVoters(from)
 	}
 	if ok {
@@ -368,7 +368,7 @@ func (p *partition) peerReturned(node env.NodeID) {
 // serve the partitions that it leads, so a long Config.LostEvery does not apply to that group.
 func (p *partition) lossReportEvery() time.Duration {
 	n := p.node
-	if n.managed != nil && p == n.managed.home {
+	if n.managed != nil && p == n.managed.metadata {
 		return min(n.cfg.LostEvery, time.Second)
 	}
 	return n.cfg.LostEvery

@@ -270,7 +270,7 @@ func (r replicated) placementChanged() {
 	// have changed with the new metadata, so try again to replace the replica.
 	p.replace()
 	if p.leads() {
-		p.replica.Rouse()
+		p.replica.Wake()
 		p.node.managed.noteMisplaced(p)
 	}
 }

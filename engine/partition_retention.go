@@ -44,7 +44,7 @@ func (p *partition) traceTrim(index uint64, start int64) {
 // freeSegmentsSoon starts a checkpoint if there are files of deleted segments. They can be removed
 // once the checkpoint is complete.
 func (p *partition) freeSegmentsSoon() {
-	if log, ok := p.machine.(*wal.Log); ok && log.Doomed() > 0 && p.serves() {
+	if log, ok := p.machine.(*wal.Log); ok && log.TrimmedSegments() > 0 && p.serves() {
 		p.replica.CheckpointSoon()
 	}
 }

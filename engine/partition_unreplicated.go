@@ -94,7 +94,7 @@ func (u *unreplicated) start(t *env.Task) error {
 		p.enter(phaseOpening, err)
 		u.startLater()
 	case errors.Is(err, wal.ErrStopped): // the log was closed while it opened, because the node stops
-	case direct.Own(err):
+	case direct.ConcernsOnlyLog(err):
 		p.enter(phaseFenced, err)
 		p.trace(env.Event{Kind: env.EventFenced, Text: err.Error(), Cause: err})
 		if !errors.Is(err, wal.ErrVersion) {
@@ -112,7 +112,8 @@ func (u *unreplicated) start(t *env.Task) error {
 // newest metadata, which shows whether the topic exists.
 func (u *unreplicated) mayHaveEnded() bool {
 	m := u.p.node.managed
-	return m != nil && (!m.home.serves() || !m.home.replica.Current() || m.current().Verdict(u.p.spec.Group) != metadata.Keep)
+	return m != nil &&
+		(!m.metadata.serves() || !m.metadata.replica.Current() || m.current().Verdict(u.p.spec.Group) != metadata.Keep)
 }
 
 func (u *unreplicated) startLater() {

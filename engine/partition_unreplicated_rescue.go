@@ -52,7 +52,7 @@ func (u *unreplicated) rescue(planned *Copy, done func(error)) {
 			return
 		case errors.Is(err, direct.ErrChanged):
 			err = fmt.Errorf("%w: %w", ErrPlanOutdated, err)
-		case err != nil && !direct.Own(err) && !errors.Is(err, env.ErrNoSpace):
+		case err != nil && !direct.ConcernsOnlyLog(err) && !errors.Is(err, env.ErrNoSpace):
 			done(err)
 			p.node.fail(fmt.Errorf("engine: recover unreplicated group %d: %w", p.spec.Group, err))
 			return

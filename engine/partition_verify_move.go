@@ -166,7 +166,7 @@ func (p *partition) moveWaits() string {
 	if len(lost) > 0 { // new replicas cannot copy these records
 		return p.beyondRepair(p.node.cfg.Node, lost[0].Base, lost[len(lost)-1].End)
 	}
-	if p.checks(p.node.env.Clock.Monotonic()) && slices.Equal(p.moveCheck.voters, p.placed.Wish) {
+	if p.checks(p.node.env.Clock.Monotonic()) && slices.Equal(p.moveCheck.voters, p.placed.Targets) {
 		return p.moveCheck.waits
 	}
 	return ""

@@ -163,13 +163,13 @@ func (s *survey) recoveryOf(g env.GroupID) (r Recovery, stranded bool) {
 // committed, and the voter may still go on by itself, which it must not do beside a recovery on another node.
 func bestCopy(copies []Copy) Copy {
 	best := slices.MaxFunc(copies, func(a, b Copy) int {
-		return cmp.Or(a.compareLog(&b), cmp.Compare(a.standing(), b.standing()))
+		return cmp.Or(a.compareLog(&b), cmp.Compare(a.rank(), b.rank()))
 	})
 	survivor := slices.IndexFunc(copies, func(c Copy) bool {
-		return c.standing() == 2 && c.Members.Index >= best.Members.Index &&
+		return c.rank() == 2 && c.Members.Index >= best.Members.Index &&
 			len(c.Members.ConfState().GetVoters()) <= 2
 	})
-	if best.standing() == 1 && survivor >= 0 {
+	if best.rank() == 1 && survivor >= 0 {
 		return copies[survivor]
 	}
 	return best
@@ -180,8 +180,8 @@ func (c *Copy) compareLog(other *Copy) int {
 	return cmp.Or(cmp.Compare(c.LastTerm, other.LastTerm), cmp.Compare(c.Last, other.Last))
 }
 
-// standing is 2 for a voter, 1 for another replica that serves, and 0 for a copy that has lost its replica.
-func (c *Copy) standing() int {
+// rank is 2 for a voter, 1 for another replica that serves, and 0 for a copy that has lost its replica.
+func (c *Copy) rank() int {
 	if self, member := c.Members.Member(c.Replica); member && !self.Learner {
 		return 2
 	}

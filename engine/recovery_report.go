@@ -117,7 +117,7 @@ func (p *partition) leaderlessCopy() (Copy, bool) {
 		return Copy{}, false
 	}
 	c.Term = max(r.Term(), rec.HardState.Term, c.LastTerm)
-	c.Targets = p.targets()
+	c.Targets = p.targetNodes()
 	c.Others = p.others()
 	return c, true
 }
@@ -128,10 +128,10 @@ func (p *partition) missesLeader() bool {
 	return p.leader() == 0 || (p.learns() && !p.leads() && p.replica.LeaderSilentFor() > p.node.transferTimeout())
 }
 
-// targets returns the nodes that create a replica of the group by themselves if they have none.
-func (p *partition) targets() (nodes []env.NodeID) {
+// targetNodes returns the nodes that create a replica of the group by themselves if they have none.
+func (p *partition) targetNodes() (nodes []env.NodeID) {
 	if p.placed != nil {
-		return p.placed.Wish
+		return p.placed.Targets
 	}
 	for _, r := range p.spec.Replicas {
 		nodes = append(nodes, r.Node)

@@ -286,7 +286,7 @@ func (c *Deadlines) listChanges() {
 			continue
 		}
 		g := c.Groups[p.Group-1]
-		state := sim.Mix(p.WishVersion, g.Configured)
+		state := sim.Mix(p.TargetsVersion, g.Configured)
 		for _, r := range g.Others {
 			if m := r.Current(); m != nil {
 				state = sim.Mix(state, m.Applied, *c.outrun.of(m), c.fetchSteps(OracleDeadlines, m))
@@ -325,7 +325,8 @@ func (c *Deadlines) listChanges() {
 			case int(p.Group) <= len(c.Groups):
 				c.listReturn(c.Groups[p.Group-1], p)
 				if unreplaced(s, p) != "" {
-					c.add(OracleDeadlines, "the replacement of group %[1]d's replica on a removed node", c.Groups[p.Group-1], nil, sim.Mix(p.WishVersion, queued()))
+					c.add(OracleDeadlines, "the replacement of group %[1]d's replica on a removed node",
+						c.Groups[p.Group-1], nil, sim.Mix(p.TargetsVersion, queued()))
 				}
 			}
 		}

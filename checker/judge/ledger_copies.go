@@ -194,12 +194,12 @@ func (c *Ledger) Follow(s *metadata.State) {
 			b.group = p.Group
 			if !p.Moving() {
 				b.places = nil
-				b.voted = slices.Clone(p.Wish)
+				b.voted = slices.Clone(p.Targets)
 				b.forfeitRisks()
 				b.atRisk = nil
 				b.returned = false
 			}
-			for _, nodes := range [][]env.NodeID{p.Before, p.Wish} {
+			for _, nodes := range [][]env.NodeID{p.Before, p.Targets} {
 				same := func(o []env.NodeID) bool { return slices.Equal(o, nodes) }
 				if nodes != nil && !slices.ContainsFunc(b.places, same) {
 					b.places = append(b.places, nodes)
@@ -213,7 +213,7 @@ func (c *Ledger) Follow(s *metadata.State) {
 			}
 			if p.Moving() {
 				b.changedNs = c.Now()
-				b.returned = b.returned || slices.Equal(p.Wish, b.places[0])
+				b.returned = b.returned || slices.Equal(p.Targets, b.places[0])
 				b.Survives = false // a change of members may have begun, which nobody can apply
 			}
 		}

@@ -17,7 +17,7 @@ type votersOfMetadata struct {
 }
 
 func firstVoters(nodes int) (v votersOfMetadata) {
-	for id := range control.Seats(nodes) {
+	for id := range control.InitialVoters(nodes) {
 		v.halves[0] = append(v.halves[0], env.ReplicaID(id+1))
 	}
 	return v

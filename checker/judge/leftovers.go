@@ -61,7 +61,7 @@ var inProgress = map[string]string{
 	"journal.sealing":          "timer",
 	"journal.space":            "expected refused",
 	"journal.spares":           "filling inHand longBytes noSpace retired retry saveSpace urgent wanted yielding",
-	"journal.writer":           "flushPosted lacksFile waits wishes",
+	"journal.writer":           "flushPosted lacksFile rollRequests waits",
 	"memstate.Machine":         "busy",
 	"peers.offline":            "nodes",
 	"quiet.Groups":             "offers",

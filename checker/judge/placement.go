@@ -70,9 +70,10 @@ func unbalanced(s *metadata.State) string {
 	at.across = true
 	for t := range s.Topics() {
 		for p := range s.Partitions(t) {
-			at.count(p.Wish)
-			if !p.Unreplicated && !slices.ContainsFunc(p.Wish, func(id env.NodeID) bool { n, _ := s.Node(id); return n.State != metadata.Active }) {
-				at.partitions = append(at.partitions, p.Wish)
+			at.count(p.Targets)
+			inactive := func(id env.NodeID) bool { n, _ := s.Node(id); return n.State != metadata.Active }
+			if !p.Unreplicated && !slices.ContainsFunc(p.Targets, inactive) {
+				at.partitions = append(at.partitions, p.Targets)
 			}
 		}
 	}

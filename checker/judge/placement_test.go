@@ -31,7 +31,7 @@ func TestNewTopicsAreSpreadEvenly(t *testing.T) {
 			do(metadata.CreateTopic{Name: name, Partitions: rapid.Int32Range(1, 20).Draw(t, "partitions"), Factor: rapid.Int32Range(1, int32(min(len(racks), 5))).Draw(t, "factor")})
 			at := newPlaces(s)
 			for p := range s.Partitions(s.Topic(name)) {
-				at.add(p.Wish)
+				at.add(p.Targets)
 			}
 			if problem := at.uneven(); problem != "" {
 				t.Fatalf("%s: %s", name, problem)
@@ -76,7 +76,9 @@ func TestRebalancedTopicsAreSpreadEvenly(t *testing.T) {
 			}
 			for _, m := range moves.Moves {
 				if p := s.Partition(m.Group); p.Moving() {
-					do(metadata.Settled{Group: p.Group, Nodes: p.Wish, ConfigIndex: p.Settled + 1, WishVersion: p.WishVersion})
+					do(metadata.Settled{
+						Group: p.Group, Nodes: p.Targets, ConfigIndex: p.Settled + 1, TargetsVersion: p.TargetsVersion,
+					})
 				}
 			}
 		}

@@ -61,7 +61,7 @@ func (c *Deadlines) listReturn(g *view.Group, p *metadata.Partition) {
 	c.strayed = c.strayed || !excused
 	d := c.add(oraclePreferred, "the return of group %[1]d to its preferred leader on node %[2]v", g, to.ID, g.Term)
 	d.excused = excused || c.found.Excuses(oraclePreferred, returnUnwatched, g.Elections > 3 || c.Healed()) ||
-		(to.RunsNode() && to.Process.Node.Mends() &&
+		(to.RunsNode() && to.Process.Node.FlapDamped() &&
 			c.found.Allows(oraclePreferred, linksMend, c.Now()-c.steadySince, 0))
 }
 
@@ -71,7 +71,8 @@ func (c *Deadlines) awaitedLeader(g *view.Group, p *metadata.Partition) (to *vie
 	if p == nil || p.Unreplicated || p.Moving() || g.IsMetadata {
 		return nil, false
 	}
-	leader, to := g.LeaderHost(), c.Hosts[p.Wish[0]-1]
+	leader := g.LeaderHost()
+	to = c.Hosts[p.Targets[0]-1]
 	if leader == nil || leader == to || !slices.Contains(leader.Status(g.ID).ISR, to.ID) {
 		return nil, false
 	}
@@ -97,7 +98,7 @@ func (c *Deadlines) WatchReturns() (over func(*metadata.State) bool) {
 		case len(waiting) > 0:
 			g := waiting[0]
 			c.found.Rule(oraclePreferred, fmt.Sprintf("group %d has not returned to its preferred leader on node %d within %v, although nothing was wrong",
-				g.ID, s.Partition(g.ID).Wish[0], returnTime.For))
+				g.ID, s.Partition(g.ID).Targets[0], returnTime.For))
 			c.Recovery.Stuck(fmt.Sprintf("group %d keeps its leader beyond the longest pause between returns", g.ID),
 				returnTime.Limit(0))
 		case c.strayed:

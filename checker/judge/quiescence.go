@@ -153,7 +153,7 @@ func (c *Quiescence) movesInVain(g *view.Group) bool {
 		return false
 	}
 	p := s.Partition(g.ID)
-	return p != nil && (p.Moving() || len(g.Members) < len(p.Wish)) && lacksNodes(s, p)
+	return p != nil && (p.Moving() || len(g.Members) < len(p.Targets)) && lacksNodes(s, p)
 }
 
 // unheardNs returns how long a leader of an idle group may need to notice that a follower is gone. The

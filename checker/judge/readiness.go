@@ -55,9 +55,9 @@ type startup struct {
 
 // owed is an entry that was committed when a process began, in a group that has worked since the process serves.
 type owed struct {
-	group *view.Group
-	index uint64
-	wish  uint64 // the version of the placement that gave the node a replica
+	group          *view.Group
+	index          uint64
+	targetsVersion uint64 // the version of the placement that gave the node a replica
 }
 
 // Begins is called when a process begins. It notes what the process must have before it is ready.
@@ -79,7 +79,7 @@ func (c *Readiness) metadataApplied(p *view.Process) {
 	}
 	r.owed = slices.DeleteFunc(r.owed, func(o owed) bool {
 		placed := p.Node.Cluster().Partition(o.group.ID)
-		return placed != nil && placed.WishVersion > o.wish && !slices.Contains(placed.Wish, p.Host.ID)
+		return placed != nil && placed.TargetsVersion > o.targetsVersion && !slices.Contains(placed.Targets, p.Host.ID)
 	})
 }
 

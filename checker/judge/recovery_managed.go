@@ -73,10 +73,10 @@ func (c *Recovery) unfulfilled(s *metadata.State, p *metadata.Partition) string 
 	for _, r := range g.Members {
 		have = append(have, r.Host.ID)
 	}
-	wish := slices.Sorted(slices.Values(p.Wish))
+	targets := slices.Sorted(slices.Values(p.Targets))
 	switch {
-	case g.Joint || !slices.Equal(have, wish):
-		return fmt.Sprintf("its target nodes are %v, but its replicas are on %v", wish, have)
+	case g.Joint || !slices.Equal(have, targets):
+		return fmt.Sprintf("its target nodes are %v, but its replicas are on %v", targets, have)
 	case p.Moving():
 		return "its replicas have not reported that they are on their target nodes"
 	}
@@ -120,7 +120,9 @@ func (c *Recovery) orphans(s *metadata.State) string {
 			if !ok || id == view.MetadataGroup {
 				continue
 			}
-			if p := s.Partition(id); p == nil || !slices.Contains(p.Wish, h.ID) && !c.found.Excuses(checker.Convergence, tooFewNodes, lacksNodes(s, p)) {
+			p := s.Partition(id)
+			if p == nil || (!slices.Contains(p.Targets, h.ID) &&
+				!c.found.Excuses(checker.Convergence, tooFewNodes, lacksNodes(s, p))) {
 				return fmt.Sprintf("node %d still has %s", h.ID, name)
 			}
 		}

@@ -26,14 +26,14 @@ func (c *Placement) JudgeAdded(s *metadata.State, p *metadata.Partition) {
 	t := s.TopicByID(p.Topic)
 	first := s.Partition(t.Group(0))
 	unmoved := !p.Moving() &&
-		slices.EqualFunc(p.Genesis, p.Wish, func(o metadata.Origin, n env.NodeID) bool { return o.Node == n })
-	if first == nil || p.Number == 0 || !unmoved || first.WishVersion >= p.WishVersion {
+		slices.EqualFunc(p.Genesis, p.Targets, func(o metadata.Origin, n env.NodeID) bool { return o.Node == n })
+	if first == nil || p.Number == 0 || !unmoved || first.TargetsVersion >= p.TargetsVersion {
 		return
 	}
 	problem := ""
-	if len(p.Wish) != len(first.Wish) {
+	if len(p.Targets) != len(first.Targets) {
 		problem = fmt.Sprintf("%s/%d was added with %d replicas, but partition 0 has %d",
-			t.Name, p.Number, len(p.Wish), len(first.Wish))
+			t.Name, p.Number, len(p.Targets), len(first.Targets))
 	}
 	c.found.Rule(oracleFactor, problem)
 }
@@ -97,7 +97,7 @@ func ActiveNodes(s *metadata.State) int { return len(newPlaces(s).nodes) }
 // to replace it, or "".
 func unreplaced(s *metadata.State, p *metadata.Partition) string {
 	lost, active := lostTarget(s, p)
-	if lost == 0 || p.Unreplicated || active < len(p.Wish) {
+	if lost == 0 || p.Unreplicated || active < len(p.Targets) {
 		return ""
 	}
 	return fmt.Sprintf("it should still have a replica on node %d, which was removed", lost)
@@ -107,7 +107,7 @@ func unreplaced(s *metadata.State, p *metadata.Partition) string {
 // other node is left. A move to these targets does not end.
 func lacksNodes(s *metadata.State, p *metadata.Partition) bool {
 	lost, active := lostTarget(s, p)
-	return lost != 0 && active < len(p.Wish)
+	return lost != 0 && active < len(p.Targets)
 }
 
 // lostTarget returns a removed node among the targets of a partition, or 0, and the number of active nodes.
@@ -116,7 +116,7 @@ func lostTarget(s *metadata.State, p *metadata.Partition) (lost env.NodeID, acti
 		switch {
 		case n.State == metadata.Active:
 			active++
-		case n.State == metadata.Gone && slices.Contains(p.Wish, n.ID):
+		case n.State == metadata.Gone && slices.Contains(p.Targets, n.ID):
 			lost = n.ID
 		}
 	}
@@ -126,11 +126,12 @@ func lostTarget(s *metadata.State, p *metadata.Partition) (lost env.NodeID, acti
 // stunted returns a problem if a partition of the cluster's own topic has fewer replicas than it would get
 // now in a cluster of three or more nodes.
 func stunted(s *metadata.State, p *metadata.Partition) string {
-	if !s.TopicByID(p.Topic).Groups || len(p.Wish) >= 3 {
+	if !s.TopicByID(p.Topic).Groups || len(p.Targets) >= 3 {
 		return ""
 	}
 	if nodes := len(newPlaces(s).nodes); nodes >= 3 {
-		return fmt.Sprintf("it stores consumer groups only on nodes %v, although the cluster has %d nodes", p.Wish, nodes)
+		return fmt.Sprintf("it stores consumer groups only on nodes %v, although the cluster has %d nodes",
+			p.Targets, nodes)
 	}
 	return ""
 }

@@ -126,12 +126,12 @@ func apart(s *metadata.State, without string) bool {
 	for t := range s.Topics() {
 		for p := range s.Partitions(t) {
 			used := map[string]bool{without: true}
-			for _, id := range p.Wish {
+			for _, id := range p.Targets {
 				n, _ := s.Node(id)
 				host, _, _ := net.SplitHostPort(n.Address)
 				used[host] = true
 			}
-			if len(used) != 4 || len(p.Wish) != 3 {
+			if len(used) != 4 || len(p.Targets) != 3 {
 				return false
 			}
 		}

@@ -327,7 +327,7 @@ func waitingOn(s *metadata.State, id env.NodeID, live []adapter.PartitionStatus)
 func stuckOn(s *metadata.State, id env.NodeID) string {
 	_, stuck := s.Evacuate(1, metadata.None)
 	for _, one := range stuck { // includes partitions on other nodes that drain
-		if p := one.Partition; slices.Contains(p.Wish, id) {
+		if p := one.Partition; slices.Contains(p.Targets, id) {
 			return fmt.Sprintf("; %s/%d cannot leave: %s", s.TopicByID(p.Topic).Name, p.Number, one.Why)
 		}
 	}

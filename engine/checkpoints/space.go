@@ -11,13 +11,14 @@ const spaceRetry = 500 * time.Millisecond
 
 // NoSpace reports whether the disk has no space for a checkpoint. It returns true after a call of
 // AwaitSpace, until a Commit succeeds or the store finds that there is space again.
-func (s *Store[R]) NoSpace() bool { return s.cramped }
+func (s *Store[R]) NoSpace() bool { return s.lowOnSpace }
 
 // AwaitSpace is called when the disk had no space for a checkpoint of the given length. The store
 // then checks at regular intervals (spaceRetry) whether both files of the checkpoint would fit, and
 // stops when they do.
 func (s *Store[R]) AwaitSpace(bytes int) {
-	s.cramped, s.needed = true, 2*int64(bytes)
+	s.lowOnSpace = true
+	s.needed = 2 * int64(bytes)
 	if !s.probing {
 		s.probing = true
 		s.probeLater()
@@ -30,11 +31,12 @@ func (s *Store[R]) probeLater() {
 			return
 		}
 		s.Change("look for space", s.probe, func(full error) {
-			if full != nil && s.cramped {
+			if full != nil && s.lowOnSpace {
 				s.probeLater()
 				return
 			}
-			s.cramped, s.probing = false, false
+			s.lowOnSpace = false
+			s.probing = false
 		})
 	})
 }
@@ -44,7 +46,7 @@ var zeros [256 << 10]byte
 // probe finds out whether there is space for both files of the checkpoint: it writes a temporary
 // file of their total size, and removes it.
 func (s *Store[R]) probe(t *env.Task) (full, failed error) {
-	if !s.cramped {
+	if !s.lowOnSpace {
 		return nil, nil // a checkpoint has succeeded in the meantime
 	}
 	name := s.Format.Files(s.lastID + 1)[0] + Temporary

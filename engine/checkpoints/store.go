@@ -18,10 +18,10 @@ type Store[R Record] struct {
 	Tasks  *env.Tasks
 	Failed func(error) // called after an error of the disk; the state machine must stop then
 
-	lastID  uint64 // the largest id that was seen or used
-	cramped bool   // there was no space for the last checkpoint
-	probing bool   // a timer or a task checks whether there is space again
-	needed  int64  // number of bytes that the method `probe` must be able to write
+	lastID     uint64 // the largest id that was seen or used
+	lowOnSpace bool   // there was no space for the last checkpoint
+	probing    bool   // a timer or a task checks whether there is space again
+	needed     int64  // number of bytes that the method `probe` must be able to write
 }
 
 // NextID returns an id that was never used for a checkpoint. List must be called before the first
@@ -210,7 +210,7 @@ func (s *Store[R]) Publish(t *env.Task, id uint64) error {
 	if err := s.Sync(t); err != nil {
 		return err
 	}
-	s.cramped = false
+	s.lowOnSpace = false
 	return nil
 }
 

@@ -114,7 +114,7 @@ func TestPlansConverge(t *testing.T) {
 				p := s.Partition(g)
 				// If the node is no longer a target replica, the group's leader removes its replica.
 				// There is no leader in this test, so the test itself marks the replica as removed.
-				h.Vacant = p != nil && !slices.Contains(p.Wish, 1)
+				h.Vacant = p != nil && !slices.Contains(p.Targets, 1)
 				me.hosted[g] = h
 			}
 			if !me.step(t, s, 2) {
@@ -123,7 +123,7 @@ func TestPlansConverge(t *testing.T) {
 		}
 		for p := range s.GroupsOn(1) {
 			_, there := me.hosted[p.Group]
-			if isTarget := s.Verdict(p.Group) == metadata.Keep && slices.Contains(p.Wish, 1); there != isTarget {
+			if isTarget := s.Verdict(p.Group) == metadata.Keep && slices.Contains(p.Targets, 1); there != isTarget {
 				t.Fatalf("group %d: hosted %t, target replica %t", p.Group, there, isTarget)
 			}
 		}
@@ -194,7 +194,7 @@ func TestAbsent(t *testing.T) {
 	}
 }
 
-func TestHome(t *testing.T) {
+func TestMetadataTargets(t *testing.T) {
 	members := func(voters int, learners ...env.NodeID) membership.State {
 		var m []membership.Member
 		for i := range voters {
@@ -237,16 +237,18 @@ func TestHome(t *testing.T) {
 		"two that both vote":    {cluster(t, 2), members(2), []env.NodeID{1}, []env.NodeID{2}, nil},
 		"a third, not yet up":   {cluster(t, 3), members(1, 2, 3), []env.NodeID{1}, []env.NodeID{2, 3}, []env.NodeID{3}},
 	} {
-		voters, learners := control.Home(c.s, c.members, func(n env.NodeID) bool { return slices.Contains(c.silent, n) })
+		voters, learners := control.MetadataTargets(c.s, c.members, func(n env.NodeID) bool {
+			return slices.Contains(c.silent, n)
+		})
 		if !slices.Equal(voters, c.voters) || !slices.Equal(learners, c.learners) {
 			t.Errorf("%s: voters %v, learners %v; want %v and %v", name, voters, learners, c.voters, c.learners)
 		}
 	}
 }
 
-// TestHomeSettles checks that voters do not move back and forth: after the group has followed Home, Home wants the
-// same voters again, and also when silent nodes respond again and fall silent again.
-func TestHomeSettles(t *testing.T) {
+// TestMetadataTargetsSettle checks that voters do not move back and forth: after the group has followed its targets,
+// MetadataTargets wants the same voters again, and also when silent nodes respond again and fall silent again.
+func TestMetadataTargetsSettle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, _ := metadata.New(metadata.Genesis{Cluster: 7})
 		var all []membership.Member
@@ -264,7 +266,9 @@ func TestHomeSettles(t *testing.T) {
 			}
 		}
 		follow := func(silent bool) (voters []env.NodeID) {
-			voters, _ = control.Home(s, membership.Genesis(all), func(id env.NodeID) bool { return silent && slices.Contains(flapping, id) })
+			voters, _ = control.MetadataTargets(s, membership.Genesis(all), func(id env.NodeID) bool {
+				return silent && slices.Contains(flapping, id)
+			})
 			for i := range all {
 				all[i].Learner = !slices.Contains(voters, all[i].Node)
 			}

@@ -139,4 +139,4 @@ func (d *decision) add(list []env.GroupID, g env.GroupID) []env.GroupID {
 	return append(list, g)
 }
 
-func isTarget(p *metadata.Partition, n env.NodeID) bool { return slices.Contains(p.Wish, n) }
+func isTarget(p *metadata.Partition, n env.NodeID) bool { return slices.Contains(p.Targets, n) }

@@ -94,7 +94,7 @@ func TestWhatCannotBeReadIsNotCut(t *testing.T) {
 	l.end(int(diskmodel.LoseAll))
 	l.disk.FailReads(last.Name, 0, last.Bytes)
 	l = boot(t, l.scheduler, l.disk, nil)
-	if err := l.in(l.log.Open); !errors.Is(err, wal.ErrUnread) || !direct.Own(err) {
+	if err := l.in(l.log.Open); !errors.Is(err, wal.ErrUnread) || !direct.ConcernsOnlyLog(err) {
 		t.Fatalf("got %v", err)
 	}
 	l.end(-1)

@@ -76,7 +76,7 @@ func New(e env.Env, tasks *env.Tasks, cfg Config, fail func(error)) *Log {
 		cfg.Trace = func(env.Event) {}
 	}
 	l := &Log{env: e, tasks: tasks, cfg: cfg, fail: fail}
-	l.commit.begin = l.harden
+	l.commit.begin = l.sync
 	l.wal = wal.New(e, tasks, cfg.Log, l.failed)
 	return l
 }
@@ -200,9 +200,9 @@ func (l *Log) Close(t *env.Task) error {
 	}
 	l.opened = false
 	l.first.refuse(forever, ErrClosed)
-	err := t.AwaitError(l.wal.Harden)
+	err := t.AwaitError(l.wal.Sync)
 	if err == nil {
-		l.hardened(l.wal.EndOffset())
+		l.synced(l.wal.EndOffset())
 		err = t.AwaitError(func(done func(error)) { l.checkpoint.then(l, done) })
 	}
 	// A write of the file "durable" may still be in progress, because the checkpoint does not wait

@@ -138,7 +138,7 @@ func (m mishap) mendedAt(t *testing.T, mode, k int) (ended bool) {
 	l.end(mode)
 	l = boot(t, l.scheduler, l.disk, nil)
 	if err := l.in(l.log.Open); err != nil {
-		if ended || !direct.Own(err) {
+		if ended || !direct.ConcernsOnlyLog(err) {
 			t.Fatalf("mode %d, operation %d: %v", mode, k, err)
 		}
 		l.mend(m.lost, -1, 0).end(-1)

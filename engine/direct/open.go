@@ -100,8 +100,8 @@ func (l *Log) recover(t *env.Task) error {
 	return err
 }
 
-// Own reports whether an error of Open concerns only this log. If so, the node can continue without
+// ConcernsOnlyLog reports whether an error of Open concerns only this log. If so, the node can continue without
 // the log.
-func Own(err error) bool {
+func ConcernsOnlyLog(err error) bool {
 	return errors.Is(err, wal.ErrDamaged) || errors.Is(err, wal.ErrUnread) || errors.Is(err, wal.ErrNotFormatted) || errors.Is(err, wal.ErrVersion)
 }

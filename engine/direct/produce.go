@@ -21,11 +21,11 @@ type waiter struct {
 // commit implements group commit: produce requests that arrive during a sync wait for the next
 // sync, which covers all of them.
 type commit struct {
-	begin   func()        // the method Log.harden, stored to save an allocation for each sync
+	begin   func()        // the method Log.sync, stored to save an allocation for each sync
 	waiting []waiter      // ordered by their end offsets
 	bytes   int64         // total size of the waiting batches
 	soonest time.Duration // earliest deadline of the waiting requests
-	posted  bool          // the method `harden` is scheduled for the end of this turn of the event loop
+	posted  bool          // the method `sync` is scheduled for the end of this turn of the event loop
 	running bool          // a sync is running
 }
 
@@ -143,8 +143,8 @@ func (l *Log) schedule() {
 	l.env.Clock.Post(c.begin)
 }
 
-// harden syncs all batches that were appended before this call.
-func (l *Log) harden() {
+// sync makes all batches durable that were appended before this call.
+func (l *Log) sync() {
 	c := &l.commit
 	c.posted = false
 	if l.closed || c.running {
@@ -152,7 +152,7 @@ func (l *Log) harden() {
 	}
 	c.running = true
 	end := l.wal.EndOffset()
-	l.wal.Harden(func(err error) {
+	l.wal.Sync(func(err error) {
 		c.running = false
 		if l.closed {
 			return
@@ -161,16 +161,16 @@ func (l *Log) harden() {
 			l.full(end, err)
 			return
 		}
-		l.hardened(end)
+		l.synced(end)
 		if l.wal.EndOffset() > end {
 			l.schedule()
 		}
 	})
 }
 
-// hardened is called when all records below the offset `end` are durable. It acknowledges the
+// synced is called when all records below the offset `end` are durable. It acknowledges the
 // produce requests for these records.
-func (l *Log) hardened(end int64) {
+func (l *Log) synced(end int64) {
 	if end <= l.end {
 		return
 	}

@@ -248,7 +248,7 @@ func (g *consumerGroup) replicated(change *reshape, batch []*heartbeat, code Cod
 	}
 	removed := g.removedBy(batch)
 	g.load()
-	g.insist(removed)
+	g.retryRemoval(removed)
 	g.c.arm()
 	if code == MessageTooLarge && len(batch) > 1 {
 		g.together = len(batch) / 2
@@ -284,11 +284,11 @@ func (g *consumerGroup) removedBy(batch []*heartbeat) (ids []string) {
 	return ids
 }
 
-// insist is called when the removal of members could not be replicated. The coordinator then tries
+// retryRemoval is called when the removal of members could not be replicated. The coordinator then tries
 // again after a short pause. It does not wait for another session timeout, because nobody reads the
 // partitions of these members in the meantime. A member that has already sent another request may
 // stay.
-func (g *consumerGroup) insist(removed []string) {
+func (g *consumerGroup) retryRemoval(removed []string) {
 	for _, id := range removed {
 		back := func(h *heartbeat) bool { return h.Member == id && h.Epoch >= 0 }
 		if t := g.timers[id]; t != nil && !slices.ContainsFunc(g.queue, back) {

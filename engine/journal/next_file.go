@@ -17,9 +17,9 @@ const (
 	forPurge                     // see ContinuePurge
 )
 
-// wish asks the writer for a new file. The wish lapses if the journal's limit does not allow one now.
-func (j *Journal) wish(r reason) {
-	j.writer.wishes |= r
+// requestRoll asks the writer for a new file. The request lapses if the journal's limit does not allow one now.
+func (j *Journal) requestRoll(r reason) {
+	j.writer.rollRequests |= r
 	j.flushSoon()
 }
 
@@ -27,14 +27,14 @@ func (j *Journal) wish(r reason) {
 // the present file. If the result is false all the same, the queue has to wait, and beginsFile has set writer.waits.
 func (j *Journal) beginsFile(full bool) bool {
 	w := &j.writer
-	wishes := w.wishes
-	w.wishes = 0
-	// The appends, which may free space, must not wait behind a wish for which the disk has no room.
-	if (j.spares.noSpace && len(j.spares.ready) == 0) || (wishes == forPurge && !j.purgeGetsAFile()) {
-		wishes = 0
+	rollRequests := w.rollRequests
+	w.rollRequests = 0
+	// The appends, which may free space, must not wait behind a request for which the disk has no room.
+	if (j.spares.noSpace && len(j.spares.ready) == 0) || (rollRequests == forPurge && !j.purgeGetsAFile()) {
+		rollRequests = 0
 	}
 	needed := full || (len(j.groups.changes) > 0 && !j.closing())
-	begins := (needed || (wishes != 0 && !j.closing())) && j.limitAllowsAFile(needed)
+	begins := (needed || (rollRequests != 0 && !j.closing())) && j.limitAllowsAFile(needed)
 	if needed && !begins && !w.lacksFile {
 		w.lacksSince = j.env.Clock.Monotonic()
 	}
@@ -124,7 +124,7 @@ func (j *Journal) ReleaseSurplus() {
 	case j.writer.waits || len(j.groups.changes) > 0:
 		j.flushSoon()
 	case j.overLimit() || j.moveMakesRoom() || j.longFileBlocks() || j.hasSurplus() || j.rollGainsSpares():
-		j.wish(forRoom)
+		j.requestRoll(forRoom)
 	}
 }
 

@@ -48,7 +48,7 @@ type purge struct {
 
 	spareWanted bool          // fillSpares should create one spare more than Config.Spares
 	spareAt     time.Duration // no such spare is asked for before this time
-	cramped     bool          // the disk has lacked room during this purge
+	lowOnSpace  bool          // the disk has lacked room during this purge
 }
 
 func (j *Journal) purgeAfter() time.Duration { return cmp.Or(j.cfg.PurgeAfter, defaultPurgeAfter) }
@@ -81,11 +81,11 @@ func (j *Journal) ContinuePurge() {
 	if inUse {
 		p.releaseAt = now + purgeKeepsForFollowers*j.purgeAfter()
 	}
-	if j.spares.saveSpace && !p.cramped {
-		j.crampPurge()
+	if j.spares.saveSpace && !p.lowOnSpace {
+		j.purgeWithoutSpace()
 	}
-	p.overdue = now >= p.releaseAt || p.cramped
-	if now >= p.rollAt && !p.cramped {
+	p.overdue = now >= p.releaseAt || p.lowOnSpace
+	if now >= p.rollAt && !p.lowOnSpace {
 		p.behind = nil
 	}
 	switch {
@@ -95,7 +95,7 @@ func (j *Journal) ContinuePurge() {
 		j.stats.Purges++
 	case !j.mayRollToPurge():
 	case inUse && len(j.behindPurge()) == 0 && j.roomForAFile(), p.overdue && j.rollFreesStale():
-		j.wish(forPurge)
+		j.requestRoll(forPurge)
 	}
 }
 

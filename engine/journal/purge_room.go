@@ -10,7 +10,7 @@ import (
 // fits on the disk, the node refuses records (see NoSpace). So a purge begins a file only if that releases
 // another one, or if there is an additional spare. It tries to create that spare first.
 //
-// If the spare does not fit, or other files lack room, the purge is cramped. The journal then keeps no files
+// If the spare does not fit, or other files lack room, the purge is low on space. The journal then keeps no files
 // for followers, and moves all entries that follow the checkpoints. So the new file releases the old ones even
 // while the groups go on writing.
 
@@ -33,13 +33,13 @@ func (j *Journal) purgeGetsAFile() bool {
 func (j *Journal) makeSpareForPurge(t *env.Task) error {
 	j.purge.spareWanted = false
 	if j.spares.saveSpace || !j.account.fits(j.cfg.FileBytes) {
-		j.crampPurge()
+		j.purgeWithoutSpace()
 		return nil
 	}
 	f, err := j.makeSpare(t, j.cfg.FileBytes)
 	switch {
 	case errors.Is(err, env.ErrNoSpace):
-		j.crampPurge()
+		j.purgeWithoutSpace()
 	case err != nil:
 		return err
 	default:
@@ -49,11 +49,11 @@ func (j *Journal) makeSpareForPurge(t *env.Task) error {
 	return nil
 }
 
-// crampPurge makes the running purge do without further room. New checkpoints leave few entries to move.
-func (j *Journal) crampPurge() {
-	j.purge.cramped = true
+// purgeWithoutSpace makes the running purge do without further room. New checkpoints leave few entries to move.
+func (j *Journal) purgeWithoutSpace() {
+	j.purge.lowOnSpace = true
 	j.askForCheckpoints()
 }
 
-// purgesInPlace reports whether the next file should release all older ones, because the purge is cramped.
-func (j *Journal) purgesInPlace() bool { return j.purge.cramped && j.newestStale() > 0 }
+// purgesInPlace reports whether the next file should release all older ones, because the purge is low on space.
+func (j *Journal) purgesInPlace() bool { return j.purge.lowOnSpace && j.newestStale() > 0 }

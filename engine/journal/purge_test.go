@@ -88,8 +88,8 @@ func TestAPurgeLeavesTheLastSpare(t *testing.T) {
 	n.endGroups()
 	before := n.j.Stats().Rolls
 	n.purgeFor(time.Hour)
-	if rolls := n.j.Stats().Rolls - before; rolls > 0 || !n.j.Cramped() {
-		t.Errorf("the journal began %d files; Cramped is %v", rolls, n.j.Cramped())
+	if rolls := n.j.Stats().Rolls - before; rolls > 0 || !n.j.LowOnSpace() {
+		t.Errorf("the journal began %d files; LowOnSpace is %v", rolls, n.j.LowOnSpace())
 	}
 }
 

@@ -61,8 +61,8 @@ func (j *Journal) yieldSpare(t *env.Task) error {
 	return err
 }
 
-// insist repeats an operation for as long as the disk has no room for it.
-func (j *Journal) insist(t *env.Task, operation func() error) error {
+// retryUntilRoom repeats an operation for as long as the disk has no room for it.
+func (j *Journal) retryUntilRoom(t *env.Task, operation func() error) error {
 	return j.repeatRefused(t, math.MaxInt, operation, j.MakeRoom)
 }
 
@@ -83,9 +83,9 @@ func (j *Journal) repeatRefused(t *env.Task, times int, operation func() error, 
 }
 
 func (j *Journal) overwrite(t *env.Task, f env.File, p []byte, off int64) error {
-	return j.insist(t, func() error { return t.WriteAt(f, p, off) })
+	return j.retryUntilRoom(t, func() error { return t.WriteAt(f, p, off) })
 }
 
 func (j *Journal) rename(t *env.Task, from, to string) error {
-	return j.insist(t, func() error { return t.Rename(j.env.Disk, from, to) })
+	return j.retryUntilRoom(t, func() error { return t.Rename(j.env.Disk, from, to) })
 }

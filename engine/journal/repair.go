@@ -40,7 +40,7 @@ func (j *Journal) repairFiles() {
 		j.fenceUncovered(f)
 	}
 	if j.current().damaged || !j.needsFile(j.files[first].seq) {
-		j.wish(forRepair)
+		j.requestRoll(forRepair)
 	}
 	if j.repair.attempts++; j.repair.attempts < repairAttempts {
 		j.armRepair()

@@ -116,8 +116,8 @@ func (r *recovery) secureTail(f *file) error {
 		}
 	}
 	r.traceTail(env.EventPersisted, f)
-	for off := r.tail.end(); off < f.prepared && j.failed == nil; off += hurriedChunkBytes {
-		if err := r.writeDurably(f, zeros[:min(hurriedChunkBytes, f.prepared-off)], off); err != nil {
+	for off := r.tail.end(); off < f.prepared && j.failed == nil; off += urgentChunkBytes {
+		if err := r.writeDurably(f, zeros[:min(urgentChunkBytes, f.prepared-off)], off); err != nil {
 			return err
 		}
 	}

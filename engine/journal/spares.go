@@ -53,9 +53,9 @@ func (j *Journal) lacksOnlySpares() bool {
 	return j.spares.regains && len(j.files) > 1 && j.NoSpace()
 }
 
-// Cramped reports whether the disk is full and at most one prepared file (a spare) is left. The
+// LowOnSpace reports whether the disk is full and at most one prepared file (a spare) is left. The
 // caller should not call Regroup then, because Regroup would use up this file.
-func (j *Journal) Cramped() bool { return j.spares.noSpace && len(j.spares.ready) <= 1 }
+func (j *Journal) LowOnSpace() bool { return j.spares.noSpace && len(j.spares.ready) <= 1 }
 
 // letGo is called when a task has done its work on a file.
 func (s *spares) letGo(f *file) {

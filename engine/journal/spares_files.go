@@ -14,11 +14,11 @@ import (
 // small, so that the syncs of appends are not delayed for long.
 const zeroChunkBytes = 1 << 20
 
-// hurriedChunkBytes applies instead while no spare is ready. On a busy disk, small chunks fall behind the appends,
+// urgentChunkBytes applies instead while no spare is ready. On a busy disk, small chunks fall behind the appends,
 // which then all wait for the next file.
-const hurriedChunkBytes = 4 * zeroChunkBytes
+const urgentChunkBytes = 4 * zeroChunkBytes
 
-var zeros [hurriedChunkBytes]byte
+var zeros [urgentChunkBytes]byte
 
 // makeSpare creates a file full of zeros.
 func (j *Journal) makeSpare(t *env.Task, size int64) (*file, error) {
@@ -76,7 +76,7 @@ func (j *Journal) fillWithZeros(t *env.Task, f *file) error {
 	for off := int64(0); off < f.size; {
 		n := min(zeroChunkBytes, f.size-off)
 		if len(j.spares.ready) == 0 {
-			n = min(hurriedChunkBytes, f.size-off)
+			n = min(urgentChunkBytes, f.size-off)
 		}
 		if err := t.WriteAt(f.handle, zeros[:n], off); err != nil {
 			return err

@@ -51,7 +51,7 @@ func (j *Journal) makeLongSpare(t *env.Task) error {
 		return err
 	default:
 		j.addSpare(f)
-		j.wish(forRoom)
+		j.requestRoll(forRoom)
 	}
 	return nil
 }

@@ -47,10 +47,10 @@ type writer struct {
 	encoded     []byte // the batch in flight
 	refusals    int    // how often the disk has had no room for it
 
-	wishes     reason // why a file should be begun before the next batch
-	lacksFile  bool   // the journal's limit prevents a file that is needed
-	lacksSince time.Duration
-	waits      bool // the queue waits for that file
+	rollRequests reason // why a file should be begun before the next batch
+	lacksFile    bool   // the journal's limit prevents a file that is needed
+	lacksSince   time.Duration
+	waits        bool // the queue waits for that file
 
 	// Callbacks for the clock and the disk. They are created once, so that a batch needs no
 	// allocation for them.

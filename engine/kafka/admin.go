@@ -35,7 +35,7 @@ func (s *Server) administer(c metadata.Command, onlyCheck bool, timeout time.Dur
 				done(nil, engine.AdminResponse{Err: engine.Code(bad.Code), Text: bad.Text})
 				return
 			}
-			done(s.node.Rehearse(c))
+			done(s.node.DryRun(c))
 		})
 		return
 	}

@@ -62,7 +62,7 @@ func (n *metadataNode) Coordinators() []*groups.Coordinator { return nil }
 
 func (n *metadataNode) LogSizes() []engine.LogSize { return []engine.LogSize{{Topic: "a", Bytes: 5}} }
 
-func (n *metadataNode) Rehearse(c metadata.Command) (*metadata.State, engine.AdminResponse) {
+func (n *metadataNode) DryRun(c metadata.Command) (*metadata.State, engine.AdminResponse) {
 	c, err := metadata.DecodeCommand(metadata.AppendCommand(nil, c))
 	if err != nil {
 		return nil, engine.AdminResponse{Err: engine.Code(metadata.InvalidRequest), Text: err.Error()}
@@ -75,7 +75,7 @@ func (n *metadataNode) Rehearse(c metadata.Command) (*metadata.State, engine.Adm
 }
 
 func (n *metadataNode) AskController(c metadata.Command, _ time.Duration, done func(engine.AdminResponse)) {
-	next, a := n.Rehearse(c)
+	next, a := n.DryRun(c)
 	if next != nil {
 		n.state = next
 	}
@@ -99,7 +99,10 @@ func (n *metadataNode) Metadata(topics []string) engine.MetadataResponse {
 			continue
 		}
 		for p := range n.state.Partitions(t) {
-			m.Partitions = append(m.Partitions, engine.PartitionStatus{Topic: name, Partition: p.Number, Leader: p.Wish[len(p.Wish)-1], Replicas: p.Wish, ISR: p.Wish})
+			m.Partitions = append(m.Partitions, engine.PartitionStatus{
+				Topic: name, Partition: p.Number, Leader: p.Targets[len(p.Targets)-1], Replicas: p.Targets,
+				ISR: p.Targets,
+			})
 		}
 	}
 	return m

@@ -75,11 +75,11 @@ func (s *Server) checkMove(state *metadata.State, r *kmsg.AlterPartitionAssignme
 	command := metadata.Command(metadata.CancelReassign{Groups: []env.GroupID{group}})
 	if replicas != nil {
 		command = metadata.Reassign{Moves: []metadata.Move{{Group: group, Nodes: nodes(replicas)}}}
-		if r.Version > 0 && !r.AllowReplicationFactorChange && len(replicas) != len(p.Wish) {
+		if r.Version > 0 && !r.AllowReplicationFactorChange && len(replicas) != len(p.Targets) {
 			return &metadata.Error{Code: metadata.InvalidReplicationFactor, Text: "the request would change the number of replicas, which it forbids itself"}
 		}
 	}
-	if _, a := s.node.Rehearse(command); a.Err != engine.None {
+	if _, a := s.node.DryRun(command); a.Err != engine.None {
 		return &metadata.Error{Code: int16(a.Err), Text: a.Text}
 	}
 	return nil
@@ -139,7 +139,7 @@ func moving(state *metadata.State, wanted selection) (out []kmsg.ListPartitionRe
 		}
 		one := kmsg.NewListPartitionReassignmentsResponseTopicPartition()
 		one.Partition = p.Number
-		one.AddingReplicas = numbers(without(p.Wish, p.Before))
+		one.AddingReplicas = numbers(without(p.Targets, p.Before))
 		one.RemovingReplicas = numbers(p.Leaving())
 		one.Replicas = numbers(p.Replicas()) // clients get the targets by subtracting RemovingReplicas
 		out[i].Partitions = append(out[i].Partitions, one)

@@ -22,7 +22,7 @@ type Node interface {
 	AskMetadata(topics []string, timeout time.Duration, done func(engine.MetadataResponse))
 	Metadata(topics []string) engine.MetadataResponse
 	AskController(c metadata.Command, timeout time.Duration, done func(engine.AdminResponse))
-	Rehearse(c metadata.Command) (*metadata.State, engine.AdminResponse)
+	DryRun(c metadata.Command) (*metadata.State, engine.AdminResponse)
 	ClusterBarrier(timeout time.Duration, done func(engine.Code))
 	Cluster() *metadata.State // nil in a static cluster
 	ElectPreferred(topic string, partition int32, timeout time.Duration, done func(engine.Code))

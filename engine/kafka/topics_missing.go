@@ -111,7 +111,7 @@ func (c *creator) add(m MissingTopic) (wait bool) {
 	if c.postponed >= checkedPostponed {
 		return true
 	}
-	if a := c.rehearse(m.Name); a.Err != engine.None {
+	if a := c.dryRun(m.Name); a.Err != engine.None {
 		c.failed(m, a)
 		return false
 	}
@@ -156,7 +156,7 @@ func (c *creator) create(name string, done func(engine.AdminResponse)) {
 		node.FindCoordinator("", answerWithin, func(env.NodeID) { done(engine.AdminResponse{}) }) // this creates it
 		return
 	}
-	if a := c.rehearse(name); a.Err != engine.None { // the cluster may have changed while the topic waited
+	if a := c.dryRun(name); a.Err != engine.None { // the cluster may have changed while the topic waited
 		done(a)
 		return
 	}
@@ -167,13 +167,13 @@ func firstUseCommand(name string) metadata.CreateTopic {
 	return metadata.CreateTopic{Name: name, Partitions: usualPartitions, Configs: withKafkasRetention(nil)}
 }
 
-// rehearse returns the controller's likely refusal of a topic, or no error. A refused command takes an entry of the
+// dryRun returns the controller's likely refusal of a topic, or no error. A refused command takes an entry of the
 // controller's log, too, and clients repeat their request several times a second.
-func (c *creator) rehearse(name string) engine.AdminResponse {
+func (c *creator) dryRun(name string) engine.AdminResponse {
 	if name == engine.GroupTopic {
 		return engine.AdminResponse{}
 	}
-	_, a := c.server.node.Rehearse(firstUseCommand(name))
+	_, a := c.server.node.DryRun(firstUseCommand(name))
 	if a.Err == engine.Code(metadata.TopicAlreadyExists) && !c.exists(name) {
 		return engine.AdminResponse{} // AskController waits for a name that still belongs to a deleted topic
 	}

@@ -40,8 +40,8 @@ func withFactor(c metadata.Command) metadata.Command {
 	return create
 }
 
-func (f *firstUse) Rehearse(c metadata.Command) (*metadata.State, engine.AdminResponse) {
-	return f.metadataNode.Rehearse(withFactor(c))
+func (f *firstUse) DryRun(c metadata.Command) (*metadata.State, engine.AdminResponse) {
+	return f.metadataNode.DryRun(withFactor(c))
 }
 
 func (f *firstUse) AskController(c metadata.Command, timeout time.Duration, done func(engine.AdminResponse)) {

@@ -41,7 +41,9 @@ func BenchmarkApply(b *testing.B) {
 	}
 	p := c.Partition(5000)
 	other := c.free(p)
-	reassign := metadata.Reassign{Moves: []metadata.Move{{Group: 5000, Nodes: []env.NodeID{p.Wish[0], p.Wish[1], other}}}}
+	reassign := metadata.Reassign{Moves: []metadata.Move{{
+		Group: 5000, Nodes: []env.NodeID{p.Targets[0], p.Targets[1], other},
+	}}}
 	for _, bench := range []struct {
 		name    string
 		state   *metadata.State
@@ -54,7 +56,11 @@ func BenchmarkApply(b *testing.B) {
 		{"DeleteTopic-10000", many, metadata.DeleteTopic{Name: "many"}},
 		{"AlterTopic", c.State, metadata.AlterTopic{Name: "topic-0500", Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: 1}}}},
 		{"Reassign-1", c.State, reassign},
-		{"Settled", c.State, metadata.Settled{Group: 5000, Nodes: p.Wish, ConfigIndex: 1, WishVersion: p.WishVersion}},
+		{
+			"Settled", c.State, metadata.Settled{
+				Group: 5000, Nodes: p.Targets, ConfigIndex: 1, TargetsVersion: p.TargetsVersion,
+			},
+		},
 		{"AllocateProducers", c.State, metadata.AllocateProducers{Count: 1000}},
 	} {
 		b.Run(bench.name, func(b *testing.B) { benchApply(b, bench.state, bench.command) })
@@ -154,8 +160,10 @@ func TestApplyCopiesOnlyPaths(t *testing.T) {
 	for _, cmd := range []metadata.Command{
 		metadata.CreateTopic{Name: "fresh", Partitions: 1, Factor: 3},
 		metadata.AlterTopic{Name: "topic-0500", Set: []metadata.Setting{{Key: metadata.RetentionMs, Value: 1}}},
-		metadata.Reassign{Moves: []metadata.Move{{Group: 5000, Nodes: []env.NodeID{p.Wish[0], p.Wish[1], c.free(p)}}}},
-		metadata.Settled{Group: 5000, Nodes: p.Wish, ConfigIndex: 1, WishVersion: p.WishVersion},
+		metadata.Reassign{Moves: []metadata.Move{{
+			Group: 5000, Nodes: []env.NodeID{p.Targets[0], p.Targets[1], c.free(p)},
+		}}},
+		metadata.Settled{Group: 5000, Nodes: p.Targets, ConfigIndex: 1, TargetsVersion: p.TargetsVersion},
 		metadata.DrainNode{Node: 1},
 		metadata.RegisterNode{Node: 1, Address: "new", Disk: 1001, Incarnation: 2},
 	} {

@@ -32,7 +32,11 @@ var goldenCommands = []struct {
 	{"010901740710" + "01" + "0103", metadata.AddPartitions{Name: "t", ID: 7, Total: 8, Placement: [][]env.NodeID{{3}}}},
 	{"010a02" + "02020102" + "00" + "030103" + "09", metadata.Reassign{Moves: []metadata.Move{{Group: 2, Nodes: []env.NodeID{1, 2}}, {Group: 3, Nodes: []env.NodeID{3}, Replaces: 9}}}},
 	{"010b020203", metadata.CancelReassign{Groups: []env.GroupID{2, 3}}},
-	{"010c02020102" + "0a09", metadata.Settled{Group: 2, Nodes: []env.NodeID{1, 2}, ConfigIndex: 10, WishVersion: 9}},
+	{
+		"010c02020102" + "0a09", metadata.Settled{
+			Group: 2, Nodes: []env.NodeID{1, 2}, ConfigIndex: 10, TargetsVersion: 9,
+		},
+	},
 	{"010de807", metadata.AllocateProducers{Count: 1000}},
 	{"011c0205", metadata.ReportHolder{Group: 2, Node: 5}},
 	{"0116", metadata.EnableTransactions{}},

@@ -21,7 +21,7 @@ type Reassign struct {
 type Move struct {
 	Group env.GroupID
 	Nodes []env.NodeID // the new target replicas, the preferred leader first
-	// Replaces is the WishVersion of the partition when the move was planned. If the partition has
+	// Replaces is the TargetsVersion of the partition when the move was planned. If the partition has
 	// another version when the command is applied, the move is skipped. If Replaces is 0, the move
 	// is never skipped.
 	Replaces uint64
@@ -61,7 +61,7 @@ func (c Reassign) apply(t *transaction) (Answer, *Error) {
 		}
 		seen[m.Group] = true
 		p, bad := t.livePartition(m.Group)
-		if m.Replaces != 0 && (bad != nil || p.WishVersion != m.Replaces) {
+		if m.Replaces != 0 && (bad != nil || p.TargetsVersion != m.Replaces) {
 			answer.Skipped++
 			continue
 		}
@@ -99,14 +99,14 @@ func (s *State) livePartition(g env.GroupID) (*Partition, *Error) {
 func (s *State) checkMove(p *Partition, nodes []env.NodeID, revised bool) *Error {
 	where := s.describe(p)
 	switch {
-	case p.Unreplicated && !slices.Equal(nodes, p.Wish):
+	case p.Unreplicated && !slices.Equal(nodes, p.Targets):
 		return reject(InvalidReplicaAssignment, "%s is unreplicated and cannot move: create a topic on the other node instead", where)
 	case len(nodes) < 1 || len(nodes) > MaxFactor:
 		return reject(InvalidReplicaAssignment, "%s: %d nodes are named: name 1 to %d", where, len(nodes), MaxFactor)
 	case !revised && len(nodes) < s.TopicByID(p.Topic).minISR():
 		return s.tooFewNodes(p, len(nodes))
 	}
-	return s.checkNodes(where, nodes, slices.Concat(p.Wish, p.Before))
+	return s.checkNodes(where, nodes, slices.Concat(p.Targets, p.Before))
 }
 
 // CancelReassign restores the target replicas that partitions had before they began to move. It
@@ -170,17 +170,17 @@ func (c CancelReassign) apply(t *transaction) (Answer, *Error) {
 // The report has no effect if the targets have changed since, if a later configuration was already
 // reported, or if the same report has already arrived. The answer is of type Done.
 type Settled struct {
-	Group       env.GroupID
-	Nodes       []env.NodeID // the members, in any order
-	ConfigIndex uint64       // index of the entry in the group's log that made them the members
-	WishVersion uint64       // version of the targets; see Partition.WishVersion
+	Group          env.GroupID
+	Nodes          []env.NodeID // the members, in any order
+	ConfigIndex    uint64       // index of the entry in the group's log that made them the members
+	TargetsVersion uint64       // version of the targets; see Partition.TargetsVersion
 }
 
 func (c Settled) kind() kind { return kindSettled }
 
 func (c Settled) body(dst []byte) []byte {
 	dst = appendNodes(binary.AppendUvarint(dst, uint64(c.Group)), c.Nodes)
-	return binary.AppendUvarint(binary.AppendUvarint(dst, c.ConfigIndex), c.WishVersion)
+	return binary.AppendUvarint(binary.AppendUvarint(dst, c.ConfigIndex), c.TargetsVersion)
 }
 
 func readSettled(r *reader) Command {
@@ -194,10 +194,11 @@ func (c Settled) apply(t *transaction) (Answer, *Error) {
 		return Done{}, nil
 	case bad != nil:
 		return nil, bad
-	case c.WishVersion != p.WishVersion || c.ConfigIndex < p.Settled:
+	case c.TargetsVersion != p.TargetsVersion || c.ConfigIndex < p.Settled:
 		return Done{}, nil
-	case !sameNodes(p.Wish, c.Nodes):
-		return nil, reject(InvalidRequest, "%s is reported to be on its target nodes %v, but they are %v: this is a bug of the node that reported it", t.describe(p), c.Nodes, p.Wish)
+	case !sameNodes(p.Targets, c.Nodes):
+		return nil, reject(InvalidRequest, "%s is reported to be on its target nodes %v, but they are %v: "+
+			"this is a bug of the node that reported it", t.describe(p), c.Nodes, p.Targets)
 	case !p.Moving() && c.ConfigIndex == p.Settled:
 		return Done{}, nil
 	}

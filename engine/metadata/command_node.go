@@ -181,11 +181,14 @@ func (c DrainNode) check(s *State) *Error {
 	}
 	for p := range s.GroupsOn(c.Node) {
 		switch {
-		case s.TopicByID(p.Topic).Deleting || !slices.Contains(p.Wish, c.Node): // this replica is already being deleted or moved away
+		case s.TopicByID(p.Topic).Deleting || !slices.Contains(p.Targets, c.Node):
+			// This replica is already being deleted or moved away.
 		case p.Unreplicated:
 			return reject(InvalidRequest, "node %d has %s, which is unreplicated and cannot move: delete the topic first", c.Node, s.describe(p))
-		case len(p.Wish) > others:
-			return reject(InvalidReplicationFactor, "node %d has a replica of %s, whose %d replicas do not fit on the other %d active nodes: add a node first, or reassign it to fewer", c.Node, s.describe(p), len(p.Wish), others)
+		case len(p.Targets) > others:
+			return reject(InvalidReplicationFactor, "node %d has a replica of %s, whose %d replicas do not fit on "+
+				"the other %d active nodes: add a node first, or reassign it to fewer",
+				c.Node, s.describe(p), len(p.Targets), others)
 		}
 	}
 	return nil

@@ -34,7 +34,7 @@ func (c PlaceAlone) apply(t *transaction) (Answer, *Error) {
 		return nil, bad
 	}
 	nodes := []env.NodeID{c.Node}
-	if p.Unreplicated && !slices.Equal(nodes, p.Wish) {
+	if p.Unreplicated && !slices.Equal(nodes, p.Targets) {
 		return nil, reject(InvalidReplicaAssignment, "%s is unreplicated and cannot move", t.describe(p))
 	}
 	if bad := t.checkNodes(t.describe(p), nodes, p.Holders()); bad != nil {
@@ -114,10 +114,10 @@ func (c ReportHolder) apply(t *transaction) (Answer, *Error) {
 		return nil, bad
 	}
 	next := *p
-	next.WishVersion = t.index // a late report of the old group must not end this move
+	next.TargetsVersion = t.index // a late report of the old group must not end this move
 	next.Tried = slices.Sorted(slices.Values(slices.Concat(p.Tried, nodes)))
 	if !p.Moving() {
-		next.Before = p.Wish
+		next.Before = p.Targets
 	}
 	t.putPartition(p, &next)
 	return Done{Changed: true}, nil

@@ -15,9 +15,9 @@ func TestPlaceAloneKeepsMinISR(t *testing.T) {
 	inForce := func(want int64, nodes ...env.NodeID) {
 		t.Helper()
 		p := c.Partition(g)
-		c.do(metadata.Settled{Group: g, Nodes: nodes, ConfigIndex: c.Version(), WishVersion: p.WishVersion})
-		if got, _ := c.ConfigsOf(c.Partition(g)).Get(metadata.MinISR); got != want || !slices.Equal(p.Wish, nodes) {
-			t.Errorf("on nodes %v, min.insync.replicas is %d, want %d", p.Wish, got, want)
+		c.do(metadata.Settled{Group: g, Nodes: nodes, ConfigIndex: c.Version(), TargetsVersion: p.TargetsVersion})
+		if got, _ := c.ConfigsOf(c.Partition(g)).Get(metadata.MinISR); got != want || !slices.Equal(p.Targets, nodes) {
+			t.Errorf("on nodes %v, min.insync.replicas is %d, want %d", p.Targets, got, want)
 		}
 	}
 	c.refused(metadata.InvalidReplicaAssignment, metadata.PlaceAlone{Group: g, Node: 9}, "node 9")
@@ -45,8 +45,8 @@ func TestAMoveEndsAfterARecoveryFromAShorterLog(t *testing.T) {
 	g := c.Topic("t").Group(0)
 	move := func(configIndex uint64, nodes ...env.NodeID) {
 		c.do(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: nodes}}})
-		version := c.Partition(g).WishVersion
-		c.do(metadata.Settled{Group: g, Nodes: nodes, ConfigIndex: configIndex, WishVersion: version})
+		version := c.Partition(g).TargetsVersion
+		c.do(metadata.Settled{Group: g, Nodes: nodes, ConfigIndex: configIndex, TargetsVersion: version})
 		if c.Partition(g).Moving() {
 			t.Fatalf("the move to %v has not ended with the configuration %d", nodes, configIndex)
 		}
@@ -61,9 +61,9 @@ func TestAReportedHolderStaysUntilThePartitionHasLeftIt(t *testing.T) {
 	c.do(metadata.CreateTopic{Name: "t", Placement: [][]env.NodeID{{1}}})
 	g := c.Topic("t").Group(0)
 	settle := func(version uint64) {
-		c.do(metadata.Settled{Group: g, Nodes: []env.NodeID{1}, ConfigIndex: 7, WishVersion: version})
+		c.do(metadata.Settled{Group: g, Nodes: []env.NodeID{1}, ConfigIndex: 7, TargetsVersion: version})
 	}
-	earlier := c.Partition(g).WishVersion
+	earlier := c.Partition(g).TargetsVersion
 	c.do(metadata.DrainNode{Node: 3})
 	c.refused(metadata.InvalidReplicaAssignment, metadata.ReportHolder{Group: g, Node: 9}, "node 9")
 	for range 2 {
@@ -76,6 +76,6 @@ func TestAReportedHolderStaysUntilThePartitionHasLeftIt(t *testing.T) {
 	if _, _, err := c.Do(c.Version()+1, metadata.RemoveNode{Node: 3}); err == nil {
 		t.Error("the node can be removed while it has the partition")
 	}
-	settle(c.Partition(g).WishVersion)
+	settle(c.Partition(g).TargetsVersion)
 	c.do(metadata.RemoveNode{Node: 3})
 }

@@ -124,8 +124,16 @@ func TestRejections(t *testing.T) {
 		{metadata.UnknownTopicOrPartition, metadata.CancelReassign{Groups: []env.GroupID{9}}, "group 9"},
 		{metadata.NoReassignmentInProgress, metadata.CancelReassign{Groups: []env.GroupID{2, 3}}, "none of the 2"},
 		{metadata.UnknownTopicOrPartition, metadata.Settled{Group: 6}, "group 6"},
-		{metadata.InvalidRequest, metadata.Settled{Group: 2, Nodes: nodes(1, 3), WishVersion: c.Partition(2).WishVersion}, "[1 2]"},
-		{metadata.InvalidRequest, metadata.Settled{Group: 2, Nodes: nodes(1, 1), WishVersion: c.Partition(2).WishVersion}, "[1 2]"},
+		{
+			metadata.InvalidRequest, metadata.Settled{
+				Group: 2, Nodes: nodes(1, 3), TargetsVersion: c.Partition(2).TargetsVersion,
+			}, "[1 2]",
+		},
+		{
+			metadata.InvalidRequest, metadata.Settled{
+				Group: 2, Nodes: nodes(1, 1), TargetsVersion: c.Partition(2).TargetsVersion,
+			}, "[1 2]",
+		},
 		{metadata.InvalidRequest, metadata.AllocateProducers{}, "0 producer ids"},
 		{metadata.InvalidRequest, metadata.AllocateProducers{Count: metadata.MaxProducers + 1}, "1048577"},
 	} {
@@ -155,22 +163,22 @@ func TestReassignIsOneOperation(t *testing.T) {
 
 func TestCancelRestoresReplicas(t *testing.T) {
 	c := story(t)
-	was := c.Partition(2).Wish
+	was := c.Partition(2).Targets
 	c.do(metadata.Reassign{Moves: []metadata.Move{{Group: 2, Nodes: []env.NodeID{3, 4}}}})
 	c.do(metadata.Reassign{Moves: []metadata.Move{{Group: 2, Nodes: []env.NodeID{1, 4}}}})
-	first := c.Partition(2).WishVersion
+	first := c.Partition(2).TargetsVersion
 	c.do(metadata.CancelReassign{Groups: []env.GroupID{3, 2}})
 	p := c.Partition(2)
-	if !slices.Equal(p.Wish, was) || !p.Moving() || !slices.Equal(p.Tried, []env.NodeID{3, 4}) {
+	if !slices.Equal(p.Targets, was) || !p.Moving() || !slices.Equal(p.Tried, []env.NodeID{3, 4}) {
 		t.Fatalf("%+v", p)
 	}
 	// This report has the right nodes, but the leader sent it before the cancellation. It must not
 	// end the move.
-	c.do(metadata.Settled{Group: 2, Nodes: was, ConfigIndex: 7, WishVersion: first})
+	c.do(metadata.Settled{Group: 2, Nodes: was, ConfigIndex: 7, TargetsVersion: first})
 	if !c.Partition(2).Moving() {
 		t.Fatal("a report that was out of date had an effect")
 	}
-	c.do(metadata.Settled{Group: 2, Nodes: []env.NodeID{2, 1}, ConfigIndex: 9, WishVersion: p.WishVersion})
+	c.do(metadata.Settled{Group: 2, Nodes: []env.NodeID{2, 1}, ConfigIndex: 9, TargetsVersion: p.TargetsVersion})
 	if p := c.Partition(2); p.Moving() || p.Tried != nil || p.Settled != 9 {
 		t.Fatalf("%+v", p)
 	}

@@ -442,7 +442,7 @@ func (t *transaction) addPartitions(topic *Topic, targets [][]env.NodeID) (first
 	for i, nodes := range targets {
 		p := &Partition{
 			Topic: topic.ID, Number: number + int32(i), Group: first + env.GroupID(i), Unreplicated: topic.Unreplicated,
-			Wish: slices.Clone(nodes), WishVersion: t.index, Genesis: make([]Origin, len(nodes)),
+			Targets: slices.Clone(nodes), TargetsVersion: t.index, Genesis: make([]Origin, len(nodes)),
 		}
 		for j, n := range nodes {
 			node, _ := t.Node(n)

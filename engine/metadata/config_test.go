@@ -33,7 +33,7 @@ func TestTopicNamesCollide(t *testing.T) {
 		t.Error("a topic is found by a name that collides with its own")
 	}
 	c.do(metadata.DeleteTopic{Name: "a.b_c"})
-	c.do(metadata.ReportDropped{Node: c.Partition(2).Wish[0], Group: 2})
+	c.do(metadata.ReportDropped{Node: c.Partition(2).Targets[0], Group: 2})
 	c.do(metadata.CreateTopic{Name: "a_b.c", Partitions: 1, Factor: 1})
 }
 

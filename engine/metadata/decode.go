@@ -185,7 +185,7 @@ func (d *decoder) partitions(t *Topic) {
 			continue
 		}
 		if number == 0 {
-			t.Factor = len(p.Wish)
+			t.Factor = len(p.Targets)
 		}
 		d.t.putPartition(nil, p)
 	}
@@ -200,8 +200,9 @@ func (d *decoder) partition(t *Topic, number int32, g env.GroupID) *Partition {
 	}
 	p := &Partition{Topic: t.ID, Number: number, Group: g, Unreplicated: t.Unreplicated}
 	p.Genesis = list(&d.reader, MaxFactor, d.origin)
-	p.Wish = d.nodes()
-	p.WishVersion, p.Settled = d.UpTo(d.t.version), d.Uvarint()
+	p.Targets = d.nodes()
+	p.TargetsVersion = d.UpTo(d.t.version)
+	p.Settled = d.Uvarint()
 	for _, f := range [...]struct {
 		flag  uint64
 		nodes *[]env.NodeID
@@ -231,18 +232,21 @@ func (d *decoder) checkPartition(t *Topic, p *Partition) {
 	if d.Bad {
 		return
 	}
-	for _, nodes := range [...][]env.NodeID{p.Wish, p.Before, p.Tried, p.Dropped} {
+	for _, nodes := range [...][]env.NodeID{p.Targets, p.Before, p.Tried, p.Dropped} {
 		for i, n := range nodes {
 			_, known := d.t.Node(n)
 			d.need(known && !slices.Contains(nodes[:i], n), "group %d: node %d is unknown or named twice", p.Group, n)
 		}
 	}
-	d.need(len(p.Wish) > 0 && len(p.Wish) <= MaxFactor && len(p.Before) <= MaxFactor, "group %d: %d and %d replicas", p.Group, len(p.Wish), len(p.Before))
-	d.need(!t.Unreplicated || len(p.Wish) == 1 && !p.Moving(), "group %d is unreplicated, and moves or has several replicas", p.Group)
+	d.need(len(p.Targets) > 0 && len(p.Targets) <= MaxFactor && len(p.Before) <= MaxFactor,
+		"group %d: %d and %d replicas", p.Group, len(p.Targets), len(p.Before))
+	d.need(!t.Unreplicated || (len(p.Targets) == 1 && !p.Moving()),
+		"group %d is unreplicated, and moves or has several replicas", p.Group)
 	d.need(len(p.Tried) == 0 || p.Moving(), "group %d tried nodes without moving", p.Group)
 	d.need(slices.IsSorted(p.Tried) && slices.IsSorted(p.Dropped), "group %d: nodes out of order", p.Group)
 	for _, n := range p.Tried {
-		d.need(!slices.Contains(p.Wish, n) && !slices.Contains(p.Before, n), "group %d: node %d is in two lists", p.Group, n)
+		d.need(!slices.Contains(p.Targets, n) && !slices.Contains(p.Before, n), "group %d: node %d is in two lists",
+			p.Group, n)
 	}
 	d.need(len(p.Genesis) > 0, "group %d has no origin", p.Group)
 	all := *p

@@ -81,9 +81,9 @@ func TestDecodeRefusesContradictions(t *testing.T) {
 		"group 3 is there twice":               topic(2, func(t *Topic) { t.runs = []run{{3, 1}} }),
 		"t/1 is gone":                          func(s *State, e *edit) { s.groups.remove(e, 3) },
 		"topic old has no partition left":      func(s *State, e *edit) { s.groups.remove(e, 4) },
-		"group 3: node 9 is unknown":           partition(3, func(p *Partition) { p.Wish = []env.NodeID{9, 1} }),
-		"group 3: node 2 is unknown or nam":    partition(3, func(p *Partition) { p.Wish = []env.NodeID{2, 2} }),
-		"group 3: 0 and 0 replicas":            partition(3, func(p *Partition) { p.Wish = nil }),
+		"group 3: node 9 is unknown":           partition(3, func(p *Partition) { p.Targets = []env.NodeID{9, 1} }),
+		"group 3: node 2 is unknown or nam":    partition(3, func(p *Partition) { p.Targets = []env.NodeID{2, 2} }),
+		"group 3: 0 and 0 replicas":            partition(3, func(p *Partition) { p.Targets = nil }),
 		"group 3 tried nodes without":          partition(3, func(p *Partition) { p.Tried = []env.NodeID{3} }),
 		"group 2: node 1 is in two":            partition(2, func(p *Partition) { p.Tried = []env.NodeID{1} }),
 		"group 4: nodes out of order":          partition(4, func(p *Partition) { p.Dropped = []env.NodeID{2, 1} }),
@@ -133,7 +133,7 @@ func TestMinISRAboveTheReplicas(t *testing.T) {
 	all := []env.NodeID{1, 2, 3}
 	grow := func(g env.GroupID) {
 		do(Reassign{Moves: []Move{{Group: g, Nodes: all}}})
-		do(Settled{Group: g, Nodes: all, ConfigIndex: 9, WishVersion: s.Version()})
+		do(Settled{Group: g, Nodes: all, ConfigIndex: 9, TargetsVersion: s.Version()})
 	}
 	inForce := func(g env.GroupID) int64 { return s.ConfigsOf(s.Partition(g)).values[MinISR] }
 	do(CreateTopic{Name: "grown", Partitions: 1, Factor: 1})

@@ -34,7 +34,7 @@
 //
 // # Target replicas and actual members
 //
-// Partition.Wish lists the target replicas, which are the nodes that should have a replica. The
+// Partition.Targets lists the target replicas, which are the nodes that should have a replica. The
 // actual members are in the configuration of the partition's group (package membership). One
 // command can change the targets of many partitions. The leader of each group compares the group's
 // members with the targets and changes the members step by step. When the members are equal to the
@@ -49,7 +49,7 @@
 //
 //   - It reads the targets first, and then confirms its leadership by a read index or an entry of
 //     its term.
-//   - The report contains the version of the targets (WishVersion).
+//   - The report contains the version of the targets (TargetsVersion).
 //   - The report contains the index of the log entry that gave the group the reported members.
 //
 // Another leader of the group may have an older copy of the metadata, and may later change the
@@ -135,7 +135,7 @@
 //     these nodes accepted new replicas or already had a replica of the partition. A removed node
 //     can be a target only if it was removed by force.
 //   - The min.insync.replicas in force for a partition (ConfigsOf) is the smaller of the setting and
-//     the number of its replicas, both in Wish and in Before. It rises again when the replicas are back.
+//     the number of its replicas, both in Targets and in Before. It rises again when the replicas are back.
 //   - No request of an operator takes a partition further below its topic's min.insync.replicas. One
 //     that is below it, as after a recovery, can still be moved, and its topic can be changed.
 //   - These commands may be repeated, and change nothing the second time: RegisterNode, RemoveNode,
@@ -179,9 +179,9 @@
 //	 8 AlterTopic         text name, topic id, list of settings, list of the keys (1 byte) of
 //	                      settings that get their defaults again
 //	 9 AddPartitions      text name, topic id, signed total, list of lists of nodes
-//	10 Reassign           list of: group, list of nodes, WishVersion that is replaced, or 0
+//	10 Reassign           list of: group, list of nodes, TargetsVersion that is replaced, or 0
 //	11 CancelReassign     list of groups
-//	12 Settled            group, list of nodes, config index, WishVersion
+//	12 Settled            group, list of nodes, config index, TargetsVersion
 //	13 AllocateProducers  count
 //	14 CreateTopic        as 5, if it has a setting with key 7 or higher, or flag 4
 //	15 AlterTopic         as 8, if it has a setting or a key of 7 or higher
@@ -265,7 +265,7 @@
 //	flags: 1: exists, 2: Before follows, 4: Tried follows, 8: Dropped follows
 //	list of the replicas that the group began with: node, replica id, disk (8 bytes, little-endian)
 //	list of nodes: the target replicas, the preferred leader first
-//	WishVersion, config index of the last report
+//	TargetsVersion, config index of the last report
 //	list of nodes for each of Before, Tried and Dropped whose flag is set
 //
 // # Limits and known gaps

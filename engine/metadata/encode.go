@@ -112,8 +112,8 @@ func appendPartition(dst []byte, p *Partition) []byte {
 		dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(o.Node)), uint64(o.Replica))
 		dst = binary.LittleEndian.AppendUint64(dst, o.Disk)
 	}
-	dst = appendNodes(dst, p.Wish)
-	dst = binary.AppendUvarint(binary.AppendUvarint(dst, p.WishVersion), p.Settled)
+	dst = appendNodes(dst, p.Targets)
+	dst = binary.AppendUvarint(binary.AppendUvarint(dst, p.TargetsVersion), p.Settled)
 	for _, nodes := range [...][]env.NodeID{p.Before, p.Tried, p.Dropped} {
 		if len(nodes) > 0 {
 			dst = appendNodes(dst, nodes)

@@ -71,8 +71,10 @@ func FuzzDecode(f *testing.F) {
 				commands = append(commands,
 					metadata.Reassign{Moves: []metadata.Move{{Group: p.Group, Nodes: []env.NodeID{1}}}},
 					metadata.CancelReassign{Groups: []env.GroupID{p.Group}},
-					metadata.Settled{Group: p.Group, Nodes: p.Wish, ConfigIndex: 1 << 40, WishVersion: p.WishVersion},
-					metadata.ReportDropped{Node: p.Wish[0], Group: p.Group})
+					metadata.Settled{
+						Group: p.Group, Nodes: p.Targets, ConfigIndex: 1 << 40, TargetsVersion: p.TargetsVersion,
+					},
+					metadata.ReportDropped{Node: p.Targets[0], Group: p.Group})
 			}
 			commands = append(commands, metadata.AddPartitions{Name: topic.Name, Total: 9}, metadata.DeleteTopic{Name: topic.Name})
 		}

@@ -31,7 +31,7 @@ func (pl *plan) levelLoads() {
 	l := &leveller{plan: pl, on: make([][]*Partition, len(pl.loads.nodes)), counts: map[share]int{}, exhausted: map[[2]int]bool{}}
 	for _, p := range pl.s.groups.all() {
 		may := pl.movable(p)
-		for _, n := range p.Wish {
+		for _, n := range p.Targets {
 			at := pl.loads.find(n)
 			if at < 0 {
 				continue
@@ -79,16 +79,16 @@ func (l *leveller) find(from, to int) (best *Partition) {
 	src, dst := l.loads.nodes[from].node, l.loads.nodes[to].node
 	most := 0
 	for _, p := range l.on[from] {
-		if l.moved[p.Group] || slices.Contains(p.Wish, dst) {
+		if l.moved[p.Group] || slices.Contains(p.Targets, dst) {
 			continue
 		}
 		gain := l.counts[share{p.Topic, from}] - l.counts[share{p.Topic, to}]
 		if best != nil && gain <= most {
 			continue
 		}
-		target := slices.Clone(p.Wish)
+		target := slices.Clone(p.Targets)
 		target[slices.Index(target, src)] = dst
-		if l.loads.sharedRacks(target) > l.loads.sharedRacks(p.Wish) {
+		if l.loads.sharedRacks(target) > l.loads.sharedRacks(p.Targets) {
 			continue
 		}
 		if best, most = p, gain; gain >= enough {
@@ -104,7 +104,7 @@ func (l *leveller) find(from, to int) (best *Partition) {
 func (l *leveller) move(p *Partition, from, to int) {
 	l.counts[share{p.Topic, from}]--
 	l.counts[share{p.Topic, to}]++
-	target := slices.Clone(p.Wish)
+	target := slices.Clone(p.Targets)
 	target[slices.Index(target, l.loads.nodes[from].node)] = l.loads.nodes[to].node
 	l.loads.move(from, to)
 	l.add(p, target)

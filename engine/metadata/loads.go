@@ -71,7 +71,7 @@ func (loads *nodeLoads) countTopic(s *State, topic *Topic) {
 		return
 	}
 	for p := range s.Partitions(topic) {
-		for i, n := range p.Wish {
+		for i, n := range p.Targets {
 			if at := loads.find(n); at >= 0 {
 				loads.nodes[at].ofTopic++
 				loads.racks[loads.nodes[at].rack].ofTopic++

@@ -148,7 +148,8 @@ func (m *model) dump() string {
 			id, t.name, t.deleting, t.alone, t.created, t.factor, t.factorNow(), t.configs, t.configured, len(t.parts))
 		for i, p := range t.parts {
 			if p != nil {
-				fmt.Fprintf(&b, " %d group %d wish %v at %d before %v tried %v settled %d dropped %v genesis %v\n", i, p.group, p.target, p.targetVersion, p.before, p.tried, p.settled, p.dropped, p.genesis)
+				fmt.Fprintf(&b, " %d group %d targets %v at %d before %v tried %v settled %d dropped %v genesis %v\n",
+					i, p.group, p.target, p.targetVersion, p.before, p.tried, p.settled, p.dropped, p.genesis)
 				if p.before != nil && !t.deleting {
 					moving = append(moving, p.group)
 				}
@@ -178,7 +179,8 @@ func dumpState(s *metadata.State) string {
 			t.ID, t.Name, t.Deleting, t.Unreplicated, t.Created, t.FirstFactor, t.Factor,
 			configs, t.ConfigVersion, t.Partitions())
 		for p := range s.Partitions(t) {
-			fmt.Fprintf(&b, " %d group %d wish %v at %d before %v tried %v settled %d dropped %v genesis %v\n", p.Number, p.Group, p.Wish, p.WishVersion, p.Before, p.Tried, p.Settled, p.Dropped, p.Genesis)
+			fmt.Fprintf(&b, " %d group %d targets %v at %d before %v tried %v settled %d dropped %v genesis %v\n",
+				p.Number, p.Group, p.Targets, p.TargetsVersion, p.Before, p.Tried, p.Settled, p.Dropped, p.Genesis)
 		}
 	}
 	var moving []uint64

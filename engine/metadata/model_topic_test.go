@@ -133,7 +133,7 @@ func (m *model) extend(index uint64, t *mTopic, count, factor int, placement [][
 		if placement != nil {
 			p.target = placement[i]
 		} else {
-			p.target = after.Partition(env.GroupID(p.group)).Wish
+			p.target = after.Partition(env.GroupID(p.group)).Targets
 			if len(p.target) != factor || !m.fit(p.target, nil) {
 				panic(fmt.Sprintf("placed on %v", p.target))
 			}
@@ -352,7 +352,7 @@ func (m *model) settled(c metadata.Settled) int16 {
 	switch {
 	case c.Group < 2 || uint64(c.Group) >= m.nextGroup:
 		return metadata.UnknownTopicOrPartition
-	case t == nil || t.deleting || c.WishVersion != p.targetVersion || c.ConfigIndex < p.settled:
+	case t == nil || t.deleting || c.TargetsVersion != p.targetVersion || c.ConfigIndex < p.settled:
 		return 0
 	case !slices.Equal(slices.Sorted(slices.Values(c.Nodes)), slices.Sorted(slices.Values(p.target))):
 		return metadata.InvalidRequest

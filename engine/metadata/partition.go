@@ -23,16 +23,19 @@ type Partition struct {
 	Group        env.GroupID
 	Unreplicated bool
 	Genesis      []Origin
-	// Wish lists the target replicas: the nodes that should have a replica, the preferred
+	// Targets lists the target replicas: the nodes that should have a replica, the preferred
 	// leader first. Only the configuration of the group says whether they have one.
-	Wish []env.NodeID
-	// WishVersion is the index of the entry that set Wish.
-	WishVersion uint64
+	//
+	// The version of the metadata's digest is a hash of the names of all fields (stable.Shape), and only replicas
+	// with the same version are compared. The tags keep the names that are a part of it.
+	Targets []env.NodeID `lockstep:"Wish"`
+	// TargetsVersion is the index of the entry that set Targets.
+	TargetsVersion uint64 `lockstep:"WishVersion"`
 	// Before is the list of the previous target replicas while the partition moves to the nodes in
-	// Wish. It is nil once the group has reported that the move is complete.
+	// Targets. It is nil once the group has reported that the move is complete.
 	Before []env.NodeID
-	// Tried lists the nodes that may still have a replica, because they were in Wish earlier during
-	// this move or have sent ReportHolder. It leaves out the nodes that are now in Wish or in Before.
+	// Tried lists the nodes that may still have a replica, because they were in Targets earlier during
+	// this move or have sent ReportHolder. It leaves out the nodes that are now in Targets or in Before.
 	// The list is in ascending order.
 	Tried []env.NodeID
 	// Settled is the index, in the group's own log, of the configuration that the group reported
@@ -49,7 +52,7 @@ func (p *Partition) Moving() bool { return p.Before != nil }
 
 // Holders returns the nodes that may have a replica, in ascending order.
 func (p *Partition) Holders() []env.NodeID {
-	list := slices.Concat(p.Wish, p.Before, p.Tried)
+	list := slices.Concat(p.Targets, p.Before, p.Tried)
 	slices.Sort(list)
 	list = slices.Compact(list)
 	return slices.DeleteFunc(list, func(n env.NodeID) bool { return slices.Contains(p.Dropped, n) })
@@ -60,11 +63,11 @@ func (p *Partition) Leaving() []env.NodeID {
 	if !p.Moving() {
 		return nil
 	}
-	return slices.DeleteFunc(p.Holders(), func(n env.NodeID) bool { return slices.Contains(p.Wish, n) })
+	return slices.DeleteFunc(p.Holders(), func(n env.NodeID) bool { return slices.Contains(p.Targets, n) })
 }
 
 // Replicas returns the replicas as clients see them: the targets, and then those that are leaving (KIP-455).
-func (p *Partition) Replicas() []env.NodeID { return slices.Concat(p.Wish, p.Leaving()) }
+func (p *Partition) Replicas() []env.NodeID { return slices.Concat(p.Targets, p.Leaving()) }
 
 // alive is used if the topic of the partition is being deleted. It reports whether nodes that have
 // not deleted their replicas may still serve the partition. This is possible if there are two or
@@ -72,35 +75,36 @@ func (p *Partition) Replicas() []env.NodeID { return slices.Concat(p.Wish, p.Lea
 // partition has one target replica, or if it is moving and may therefore have a single voter.
 func (p *Partition) alive() bool {
 	rest := len(p.Holders())
-	return rest > 1 || rest == 1 && (p.Moving() || len(p.Wish) == 1)
+	return rest > 1 || (rest == 1 && (p.Moving() || len(p.Targets) == 1))
 }
 
 // fewestReplicas returns the number of replicas of the partition. While the partition moves, it may
 // have the old or the new number of replicas, and fewestReplicas returns the smaller one.
 func (p *Partition) fewestReplicas() int {
 	if p.Moving() {
-		return min(len(p.Wish), len(p.Before))
+		return min(len(p.Targets), len(p.Before))
 	}
-	return len(p.Wish)
+	return len(p.Targets)
 }
 
 // withTarget returns a copy of the partition with other target replicas. If `nodes` is equal to the
 // current list, it returns p itself. The caller must have checked the nodes with checkMove.
 func (p *Partition) withTarget(nodes []env.NodeID, version uint64) *Partition {
-	if slices.Equal(p.Wish, nodes) {
+	if slices.Equal(p.Targets, nodes) {
 		return p
 	}
 	next := *p
-	next.Wish, next.WishVersion = slices.Clone(nodes), version
-	if sameNodes(p.Wish, nodes) {
+	next.Targets = slices.Clone(nodes)
+	next.TargetsVersion = version
+	if sameNodes(p.Targets, nodes) {
 		return &next
 	}
 	if !p.Moving() {
-		next.Before = p.Wish
+		next.Before = p.Targets
 	}
 	next.Tried = nil
 	for _, n := range p.Holders() {
-		if !slices.Contains(next.Wish, n) && !slices.Contains(next.Before, n) {
+		if !slices.Contains(next.Targets, n) && !slices.Contains(next.Before, n) {
 			next.Tried = append(next.Tried, n)
 		}
 	}

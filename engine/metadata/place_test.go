@@ -66,7 +66,9 @@ func (c *cluster) settle() {
 		list = append(list, p)
 	}
 	for _, p := range list {
-		c.do(metadata.Settled{Group: p.Group, Nodes: p.Wish, ConfigIndex: p.Settled + 10, WishVersion: p.WishVersion})
+		c.do(metadata.Settled{
+			Group: p.Group, Nodes: p.Targets, ConfigIndex: p.Settled + 10, TargetsVersion: p.TargetsVersion,
+		})
 	}
 }
 
@@ -104,16 +106,17 @@ func (c *cluster) checkSpread(p *metadata.Partition) {
 			size[n.Rack]++
 		}
 	}
-	used := c.racksOf(p.Wish)
-	for i, n := range p.Wish {
-		if slices.Contains(p.Wish[:i], n) {
-			c.t.Fatalf("group %d: node %d twice in %v", p.Group, n, p.Wish)
+	used := c.racksOf(p.Targets)
+	for i, n := range p.Targets {
+		if slices.Contains(p.Targets[:i], n) {
+			c.t.Fatalf("group %d: node %d twice in %v", p.Group, n, p.Targets)
 		}
 	}
 	for a := range used {
 		for b := range size {
 			if used[b] < size[b] && used[a] > used[b]+1 {
-				c.t.Fatalf("group %d on %v: rack %q has %d of it, rack %q only %d of %d nodes", p.Group, p.Wish, a, used[a], b, used[b], size[b])
+				c.t.Fatalf("group %d on %v: rack %q has %d of it, rack %q only %d of %d nodes",
+					p.Group, p.Targets, a, used[a], b, used[b], size[b])
 			}
 		}
 	}
@@ -133,8 +136,8 @@ func TestPlacementUsesRacksWidely(t *testing.T) {
 		for topic := range c.Topics() {
 			for p := range c.Partitions(topic) {
 				c.checkSpread(p)
-				if len(p.Wish) != topic.Factor || len(p.Genesis) != topic.Factor {
-					t.Fatalf("group %d: target %v, genesis %v, factor %d", p.Group, p.Wish, p.Genesis, topic.Factor)
+				if len(p.Targets) != topic.Factor || len(p.Genesis) != topic.Factor {
+					t.Fatalf("group %d: target %v, genesis %v, factor %d", p.Group, p.Targets, p.Genesis, topic.Factor)
 				}
 			}
 		}
@@ -186,8 +189,8 @@ func TestGrowingTopicStaysEven(t *testing.T) {
 		c.do(metadata.AddPartitions{Name: "t", Total: total})
 		count, lead := map[env.NodeID]int{}, map[env.NodeID]int{}
 		for p := range c.Partitions(c.Topic("t")) {
-			lead[p.Wish[0]]++
-			for _, n := range p.Wish {
+			lead[p.Targets[0]]++
+			for _, n := range p.Targets {
 				count[n]++
 			}
 		}
@@ -231,7 +234,7 @@ func TestOnlyActiveNodesGetReplicas(t *testing.T) {
 	c.do(metadata.CreateTopic{Name: "t", Partitions: 6, Factor: 2})
 	for p := range c.Partitions(c.Topic("t")) {
 		if !slices.Equal(p.Holders(), []env.NodeID{3, 4}) {
-			t.Fatalf("partition %d on %v", p.Number, p.Wish)
+			t.Fatalf("partition %d on %v", p.Number, p.Targets)
 		}
 	}
 }

@@ -33,9 +33,9 @@ func (s *State) canEnd(p *Partition) bool {
 		if n.State == Active {
 			active++
 		}
-		lost = lost || n.State == Gone && slices.Contains(p.Wish, n.ID)
+		lost = lost || (n.State == Gone && slices.Contains(p.Targets, n.ID))
 	}
-	return (!lost || active >= len(p.Wish)) && s.hasQuorumLeft(p.Before)
+	return (!lost || active >= len(p.Targets)) && s.hasQuorumLeft(p.Before)
 }
 
 // hasQuorumLeft reports whether more than half of a partition's nodes are still in the cluster. If
@@ -52,9 +52,9 @@ func (s *State) hasQuorumLeft(nodes []env.NodeID) bool {
 }
 
 func (pl *plan) add(p *Partition, target []env.NodeID) {
-	pl.moves = append(pl.moves, Move{Group: p.Group, Nodes: target, Replaces: p.WishVersion})
+	pl.moves = append(pl.moves, Move{Group: p.Group, Nodes: target, Replaces: p.TargetsVersion})
 	pl.moved[p.Group] = true
-	if !p.Moving() && !sameNodes(p.Wish, target) && pl.s.hasQuorumLeft(p.Wish) {
+	if !p.Moving() && !sameNodes(p.Targets, target) && pl.s.hasQuorumLeft(p.Targets) {
 		pl.room--
 	}
 }
@@ -92,7 +92,7 @@ func (s *State) Evacuate(limit int, silent Silent) (*Reassign, []Stuck) {
 			stuck = append(stuck, Stuck{p, "it is unreplicated and cannot move: delete the topic"})
 			continue
 		}
-		if !p.Moving() && pl.room <= 0 && s.hasQuorumLeft(p.Wish) {
+		if !p.Moving() && pl.room <= 0 && s.hasQuorumLeft(p.Targets) {
 			continue
 		}
 		if target := pl.loads.replace(p); target == nil {
@@ -109,7 +109,8 @@ func (s *State) Evacuate(limit int, silent Silent) (*Reassign, []Stuck) {
 // node. Topics that are being deleted are left out.
 func (s *State) leaving(silent Silent) (groups []env.GroupID) {
 	for p := range s.Moving() {
-		if slices.ContainsFunc(p.Wish, func(n env.NodeID) bool { return silent(n) && !slices.Contains(p.Before, n) }) {
+		silentAndNew := func(n env.NodeID) bool { return silent(n) && !slices.Contains(p.Before, n) }
+		if slices.ContainsFunc(p.Targets, silentAndNew) {
 			groups = append(groups, p.Group)
 		}
 	}
@@ -118,7 +119,7 @@ func (s *State) leaving(silent Silent) (groups []env.GroupID) {
 			continue
 		}
 		for p := range s.GroupsOn(r.node.ID) {
-			if slices.Contains(p.Wish, r.node.ID) && !s.TopicByID(p.Topic).Deleting {
+			if slices.Contains(p.Targets, r.node.ID) && !s.TopicByID(p.Topic).Deleting {
 				groups = append(groups, p.Group)
 			}
 		}
@@ -139,7 +140,7 @@ func (s *State) NeededForMoves(node env.NodeID) *Error {
 	}
 	active := len(s.Capacity(nil).Active)
 	for _, g := range s.leaving(None) {
-		if p := s.Partition(g); !p.Unreplicated && len(p.Wish) == active {
+		if p := s.Partition(g); !p.Unreplicated && len(p.Targets) == active {
 			return reject(InvalidReplicationFactor, "node %d is needed for %s, which has a replica that must leave another node: add a node first, or reassign the partition to fewer nodes", node, s.describe(p))
 		}
 	}
@@ -168,7 +169,7 @@ func (s *State) movesOf(c Command) (moves []Move) {
 func (s *State) growing(c Command) []Move {
 	return slices.DeleteFunc(s.movesOf(c), func(m Move) bool {
 		p := s.Partition(m.Group)
-		return p == nil || len(m.Nodes) <= len(p.Wish)
+		return p == nil || len(m.Nodes) <= len(p.Targets)
 	})
 }
 
@@ -206,7 +207,8 @@ func (loads *nodeLoads) stays(p *Partition, n env.NodeID) bool {
 // the target node that leads the fewest partitions becomes the preferred leader.
 func (loads *nodeLoads) replace(p *Partition) []env.NodeID {
 	defer loads.nextPartition()
-	was, target := p.Wish, slices.Clone(p.Wish)
+	was := p.Targets
+	target := slices.Clone(p.Targets)
 	for _, n := range was {
 		if loads.stays(p, n) {
 			loads.choose(loads.find(n))
@@ -266,7 +268,7 @@ func (pl *plan) movable(p *Partition) bool {
 	if p.Unreplicated || p.Moving() || pl.moved[p.Group] || pl.s.TopicByID(p.Topic).Deleting {
 		return false
 	}
-	for _, n := range p.Wish {
+	for _, n := range p.Targets {
 		if pl.loads.find(n) < 0 {
 			return false
 		}
@@ -317,8 +319,8 @@ func (pl *plan) spreadRacks() {
 		if pl.room <= 0 {
 			return
 		}
-		if pl.movable(p) && pl.loads.sharedRacks(p.Wish) > least[len(p.Wish)] {
-			if target := pl.loads.spread(p.Wish); target != nil {
+		if pl.movable(p) && pl.loads.sharedRacks(p.Targets) > least[len(p.Targets)] {
+			if target := pl.loads.spread(p.Targets); target != nil {
 				pl.add(p, target)
 			}
 		}
@@ -369,14 +371,15 @@ func (pl *plan) levelLeaders(limit int) {
 	}
 	for _, p := range pl.s.groups.all() {
 		if pl.movable(p) {
-			parts, targets = append(parts, p), append(targets, slices.Clone(p.Wish))
+			parts = append(parts, p)
+			targets = append(targets, slices.Clone(p.Targets))
 		}
 	}
 	for _, h := range evenLeaders(targets, leads, limit) {
 		h.take(targets[h.target])
 	}
 	for i, p := range parts {
-		if !slices.Equal(p.Wish, targets[i]) {
+		if !slices.Equal(p.Targets, targets[i]) {
 			pl.add(p, targets[i])
 		}
 	}

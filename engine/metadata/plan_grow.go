@@ -21,7 +21,7 @@ func (s *State) GrowTo(t *Topic, factor, limit int, silent Silent) (_ *Reassign,
 	pl := newPlan(s, limit, silent)
 	pl.loads.countTopic(pl.s, t)
 	for p := range s.Partitions(t) {
-		if len(p.Wish) >= factor {
+		if len(p.Targets) >= factor {
 			continue
 		}
 		if pl.room <= 0 || !pl.movable(p) || !pl.loads.canGrow(p, factor) {
@@ -39,7 +39,7 @@ func (loads *nodeLoads) canGrow(p *Partition, factor int) bool {
 	for _, n := range loads.nodes {
 		if !n.silent {
 			heard++
-		} else if slices.Contains(p.Wish, n.node) {
+		} else if slices.Contains(p.Targets, n.node) {
 			return false
 		}
 	}
@@ -50,7 +50,7 @@ func (loads *nodeLoads) canGrow(p *Partition, factor int) bool {
 // leads the fewest partitions.
 func (loads *nodeLoads) grown(p *Partition, factor int) []env.NodeID {
 	defer loads.nextPartition()
-	target := slices.Clone(p.Wish)
+	target := slices.Clone(p.Targets)
 	for _, n := range target {
 		loads.choose(loads.find(n))
 	}

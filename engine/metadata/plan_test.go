@@ -15,7 +15,7 @@ func (c *cluster) targets() map[env.GroupID][]env.NodeID {
 	out := map[env.GroupID][]env.NodeID{}
 	for t := range c.Topics() {
 		for p := range c.Partitions(t) {
-			out[p.Group] = p.Wish
+			out[p.Group] = p.Targets
 		}
 	}
 	return out
@@ -65,18 +65,18 @@ func TestDrainMovesOnlyReplicasOnTheNode(t *testing.T) {
 		for g, was := range start {
 			p := c.Partition(g)
 			if !slices.Contains(was, node) {
-				if !slices.Equal(p.Wish, was) {
-					t.Fatalf("group %d moved from %v to %v for nothing", g, was, p.Wish)
+				if !slices.Equal(p.Targets, was) {
+					t.Fatalf("group %d moved from %v to %v for nothing", g, was, p.Targets)
 				}
 				continue
 			}
 			c.checkSpreadIf(was, p)
-			if was[0] != node && !slices.Equal(p.Wish[:slices.Index(was, node)], was[:slices.Index(was, node)]) {
-				t.Fatalf("group %d: the order went from %v to %v", g, was, p.Wish)
+			if was[0] != node && !slices.Equal(p.Targets[:slices.Index(was, node)], was[:slices.Index(was, node)]) {
+				t.Fatalf("group %d: the order went from %v to %v", g, was, p.Targets)
 			}
 			for _, n := range was {
-				if n != node && !slices.Contains(p.Wish, n) {
-					t.Fatalf("group %d moved from %v to %v: node %d could have stayed", g, was, p.Wish, n)
+				if n != node && !slices.Contains(p.Targets, n) {
+					t.Fatalf("group %d moved from %v to %v: node %d could have stayed", g, was, p.Targets, n)
 				}
 			}
 		}
@@ -92,16 +92,18 @@ func TestDrainMovesOnlyReplicasOnTheNode(t *testing.T) {
 func (c *cluster) checkSpreadIf(was []env.NodeID, p *metadata.Partition) {
 	c.t.Helper()
 	fresh := env.NodeID(0)
-	for _, n := range p.Wish {
+	for _, n := range p.Targets {
 		if !slices.Contains(was, n) {
 			fresh = n
 		}
 	}
 	at, _ := c.Node(fresh)
-	used := c.racksOf(p.Wish)
+	used := c.racksOf(p.Targets)
 	for n := range c.Nodes() {
-		if n.State == metadata.Active && !slices.Contains(p.Wish, n.ID) && n.Rack != at.Rack && used[n.Rack] < used[at.Rack]-1 {
-			c.t.Fatalf("group %d went to rack %q of %v, and node %d was free in rack %q", p.Group, at.Rack, p.Wish, n.ID, n.Rack)
+		if n.State == metadata.Active && !slices.Contains(p.Targets, n.ID) && n.Rack != at.Rack &&
+			used[n.Rack] < used[at.Rack]-1 {
+			c.t.Fatalf("group %d went to rack %q of %v, and node %d was free in rack %q",
+				p.Group, at.Rack, p.Targets, n.ID, n.Rack)
 		}
 	}
 }
@@ -129,11 +131,11 @@ func TestRebalanceAfterANodeWasAdded(t *testing.T) {
 		}
 		moved := 0
 		for g, was := range start {
-			for _, n := range c.Partition(g).Wish {
+			for _, n := range c.Partition(g).Targets {
 				if !slices.Contains(was, n) {
 					moved++
 					if int(n) <= nodes {
-						t.Fatalf("group %d: from %v to %v, among the old nodes", g, was, c.Partition(g).Wish)
+						t.Fatalf("group %d: from %v to %v, among the old nodes", g, was, c.Partition(g).Targets)
 					}
 				}
 			}
@@ -186,8 +188,8 @@ func TestRebalanceEnds(t *testing.T) {
 		c.rebalance(rapid.IntRange(1, 20).Draw(t, "limit"))
 		for g, was := range start {
 			p := c.Partition(g)
-			if len(c.racksOf(p.Wish)) < len(c.racksOf(was)) {
-				t.Fatalf("group %d: from %v to %v, in fewer racks", g, was, p.Wish)
+			if len(c.racksOf(p.Targets)) < len(c.racksOf(was)) {
+				t.Fatalf("group %d: from %v to %v, in fewer racks", g, was, p.Targets)
 			}
 		}
 		if factor == 1 && (c.spread(replicas) > 1 || c.spread(leaders) > 1) {
@@ -202,8 +204,8 @@ func TestRebalanceUsesARackThatIsNew(t *testing.T) {
 	c.register(4, "c")
 	c.rebalance(3)
 	for p := range c.Partitions(c.Topic("t")) {
-		if len(c.racksOf(p.Wish)) != 3 {
-			t.Fatalf("partition %d on %v", p.Number, p.Wish)
+		if len(c.racksOf(p.Targets)) != 3 {
+			t.Fatalf("partition %d on %v", p.Number, p.Targets)
 		}
 		c.checkSpread(p)
 	}
@@ -279,7 +281,7 @@ func TestRebalanceTakesFromEachTopic(t *testing.T) {
 	for topic := range c.Topics() {
 		n := 0
 		for p := range c.Partitions(topic) {
-			if p.Wish[0] == 4 {
+			if p.Targets[0] == 4 {
 				n++
 			}
 		}
@@ -343,7 +345,7 @@ func TestPlanIsSkippedIfTargetsChanged(t *testing.T) {
 	if answer := c.do(*plan); answer != (metadata.Moved{Partitions: 1, Skipped: 2}) {
 		t.Fatalf("%+v", answer)
 	}
-	if got := c.Partition(first).Wish; !slices.Equal(got, []env.NodeID{2}) {
+	if got := c.Partition(first).Targets; !slices.Equal(got, []env.NodeID{2}) {
 		t.Fatalf("the plan overrode the user's move: %v", got)
 	}
 }
@@ -424,7 +426,8 @@ func TestEvacuateRedirectsMoves(t *testing.T) {
 	}
 	c.do(*moves)
 	p := c.Partition(g)
-	if p.Wish[0] != 3 || !slices.Equal(p.Before, []env.NodeID{1}) || !slices.Equal(p.Tried, []env.NodeID{2}) || c.Load(2).Held != 1 {
+	if p.Targets[0] != 3 || !slices.Equal(p.Before, []env.NodeID{1}) || !slices.Equal(p.Tried, []env.NodeID{2}) ||
+		c.Load(2).Held != 1 {
 		t.Fatalf("%+v", p)
 	}
 	c.settle()
@@ -449,7 +452,7 @@ func TestLostPartitionsDoNotCountTowardsLimit(t *testing.T) {
 			c.do(*moves)
 		}
 	}
-	if p := c.Partition(c.Topic("t").Group(0)); !slices.Equal(p.Wish, []env.NodeID{1, 2, 4}) {
+	if p := c.Partition(c.Topic("t").Group(0)); !slices.Equal(p.Targets, []env.NodeID{1, 2, 4}) {
 		t.Fatalf("%+v", p)
 	}
 }

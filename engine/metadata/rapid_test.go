@@ -148,8 +148,8 @@ func drawReport(t *rapid.T, s *metadata.State) metadata.Command {
 func drawMove(t *rapid.T, s *metadata.State) metadata.Move {
 	m := metadata.Move{Group: groupOf(t, s), Nodes: nodeSet.Draw(t, "nodes")}
 	if p := s.Partition(m.Group); p != nil && rapid.Bool().Draw(t, "planned") {
-		m.Replaces = p.WishVersion + rapid.SampledFrom([]uint64{0, 0, 1}).Draw(t, "off by")
-		m.Nodes = append([]env.NodeID{}, p.Wish...)
+		m.Replaces = p.TargetsVersion + rapid.SampledFrom([]uint64{0, 0, 1}).Draw(t, "off by")
+		m.Nodes = append([]env.NodeID{}, p.Targets...)
 		m.Nodes[0] = anyNode.Draw(t, "other")
 	}
 	return m
@@ -171,9 +171,11 @@ func drawMoveCommand(t *rapid.T, s *metadata.State) metadata.Command {
 	case 2, 3:
 		c := metadata.Settled{Group: groupOf(t, s), ConfigIndex: rapid.Uint64Range(0, 50).Draw(t, "config")}
 		if p := s.Partition(c.Group); p != nil {
-			c.Nodes, c.WishVersion = p.Wish, p.WishVersion
+			c.Nodes = p.Targets
+			c.TargetsVersion = p.TargetsVersion
 			if rapid.IntRange(0, 4).Draw(t, "stale") == 0 {
-				c.Nodes, c.WishVersion = p.Holders(), p.WishVersion-rapid.Uint64Range(0, 1).Draw(t, "off by")
+				c.Nodes = p.Holders()
+				c.TargetsVersion = p.TargetsVersion - rapid.Uint64Range(0, 1).Draw(t, "off by")
 			}
 		}
 		return c
@@ -329,8 +331,8 @@ func (r *run) checkIndexes(s *metadata.State) {
 			if s.Partition(p.Group) != p || t.Group(p.Number) != p.Group || s.Verdict(p.Group) != want {
 				r.Fatalf("group %d is not found, or its verdict is %v", p.Group, s.Verdict(p.Group))
 			}
-			if least, _ := s.ConfigsOf(p).Get(metadata.MinISR); least < 1 || least > int64(len(p.Wish)) {
-				r.Fatalf("group %d: min ISR %d of %v", p.Group, least, p.Wish)
+			if least, _ := s.ConfigsOf(p).Get(metadata.MinISR); least < 1 || least > int64(len(p.Targets)) {
+				r.Fatalf("group %d: min ISR %d of %v", p.Group, least, p.Targets)
 			}
 		}
 	}

@@ -13,7 +13,7 @@ func moveTo(g env.GroupID, nodes ...env.NodeID) metadata.Reassign {
 
 func (c *cluster) endMove(g env.GroupID) {
 	p := c.Partition(g)
-	c.do(metadata.Settled{Group: g, Nodes: p.Wish, ConfigIndex: p.Settled + 1, WishVersion: p.WishVersion})
+	c.do(metadata.Settled{Group: g, Nodes: p.Targets, ConfigIndex: p.Settled + 1, TargetsVersion: p.TargetsVersion})
 }
 
 func setMinISR(v int64) metadata.AlterTopic {
@@ -27,7 +27,7 @@ func TestAddedPartitionsFollowTheFirst(t *testing.T) {
 		t.Helper()
 		had := c.Topic("t").Partitions()
 		c.do(metadata.AddPartitions{Name: "t", Total: int32(had + 1), Revised: revised})
-		if nodes := c.Partition(c.Topic("t").Group(int32(had))).Wish; len(nodes) != want {
+		if nodes := c.Partition(c.Topic("t").Group(int32(had))).Targets; len(nodes) != want {
 			t.Errorf("partition %d is on nodes %v, want %d of them", had, nodes, want)
 		}
 	}

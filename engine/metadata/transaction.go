@@ -106,9 +106,9 @@ func (t *transaction) nameTopic(topic *Topic, named bool) {
 func (t *transaction) putPartition(was, p *Partition) {
 	t.changed = true
 	t.touched = append(t.touched, p.Group)
-	if topic := t.TopicByID(p.Topic); p.Number == 0 && topic.Factor != len(p.Wish) {
+	if topic := t.TopicByID(p.Topic); p.Number == 0 && topic.Factor != len(p.Targets) {
 		next := *topic
-		next.Factor = len(p.Wish)
+		next.Factor = len(p.Targets)
 		t.putTopic(&next)
 	}
 	t.count(was, -1)
@@ -128,7 +128,7 @@ func (t *transaction) count(p *Partition, sign int) {
 	if p == nil {
 		return
 	}
-	for i, n := range p.Wish {
+	for i, n := range p.Targets {
 		r := t.resident(n)
 		r.replicas += sign
 		if i == 0 {

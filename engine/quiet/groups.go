@@ -257,7 +257,7 @@ func (q *Groups) expire(now time.Duration, p *peer) {
 // If the answer is late only because the machine is overloaded, that work would keep the machine
 // overloaded.
 func (q *Groups) peerTimeout() time.Duration {
-	if q.cfg.Crowd > 0 && q.Resting() > q.cfg.Crowd {
+	if q.cfg.Crowd > 0 && q.QuiescentCount() > q.cfg.Crowd {
 		return 2 * q.cfg.PeerTimeout
 	}
 	return q.cfg.PeerTimeout
@@ -275,5 +275,5 @@ func (q *Groups) Up(node env.NodeID) bool { return q.peer(node).up }
 // beat, the result is far in the past.
 func (q *Groups) Fresh(node env.NodeID) time.Duration { return q.peer(node).answeredAt }
 
-// Resting returns the number of quiescent replicas on this node.
-func (q *Groups) Resting() int { return len(q.led) + len(q.followed) }
+// QuiescentCount returns the number of quiescent replicas on this node.
+func (q *Groups) QuiescentCount() int { return len(q.led) + len(q.followed) }

@@ -68,7 +68,7 @@ func TestGroupSettlesWithinARoundTrip(t *testing.T) {
 	c.beat(0)
 	c.deliver(1, 0, false)
 	c.checkState(t, 1, false, false, false)
-	if n := c.nodes[0].Resting() + c.nodes[1].Resting(); n != 0 {
+	if n := c.nodes[0].QuiescentCount() + c.nodes[1].QuiescentCount(); n != 0 {
 		t.Errorf("%d replicas are quiescent", n)
 	}
 }
@@ -200,7 +200,7 @@ func TestBeatsToAnEarlierLifeAreIgnored(t *testing.T) {
 		t.Error("the answer to an earlier life's beat makes the pair count as up")
 	}
 	c.settle()
-	if c.nodes[0].Resting()+c.nodes[1].Resting() != 0 {
+	if c.nodes[0].QuiescentCount()+c.nodes[1].QuiescentCount() != 0 {
 		t.Error("a group stayed quiescent after a restart")
 	}
 	c.mustOffer(t, 0, 1)

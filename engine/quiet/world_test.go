@@ -462,7 +462,7 @@ func (w *world) run(d, faultEvery, workEvery time.Duration) {
 func (w *world) quiescentReplicas() int {
 	total := 0
 	for _, n := range w.nodes {
-		total += n.q.Resting()
+		total += n.q.QuiescentCount()
 	}
 	return total
 }

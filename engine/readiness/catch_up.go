@@ -125,7 +125,7 @@ func (t *Tracker) needsReplica(g env.GroupID, r *nodeview.Replica) bool {
 		return false
 	}
 	// A replica that moves away counts as long as it votes.
-	return slices.Contains(p.Wish, t.view.Self) || (r.Voter && !r.Removed && slices.Contains(p.Before, t.view.Self))
+	return slices.Contains(p.Targets, t.view.Self) || (r.Voter && !r.Removed && slices.Contains(p.Before, t.view.Self))
 }
 
 // hasCaughtUp compares a replica with its last read index, and notes signs of a leader.

@@ -39,7 +39,7 @@ type cluster struct {
 	idle       quiet.Config
 	tick       time.Duration
 	ticks      int // number of ticks of raft on all nodes
-	target     Wish
+	target     Targets
 	minISR     int
 	drop       func(from, to env.NodeID) bool
 	// ticksWithMessages makes each replica call requestFlush before it receives a message, as if a
@@ -193,7 +193,7 @@ func (n *node) open(t *env.Task, e env.Env, rec journal.Recovered) {
 		MaxInflight: 16, MaxInflightByte: 1 << 20, MaxUncommitted: 1 << 20, MaxWaiters: 100, CheckpointBytes: 2 << 10,
 		SnapshotTimeout: 2 * time.Second, Space: func(int64) bool { return !n.full }, Accepts: n.accepts, MaxMessageBytes: 1 << 20,
 		Recycle: overwrite,
-		Wish:    func() Wish { return n.c.target },
+		Targets: func() Targets { return n.c.target },
 		Idle:    n.idle, Lease: n.c.lease, StallAfter: n.c.stallAfter,
 	})
 	if err := n.r.Recover(t, rec); err != nil {
@@ -203,7 +203,7 @@ func (n *node) open(t *env.Task, e env.Env, rec journal.Recovered) {
 
 func (n *node) armTick(e env.Env) {
 	e.Clock.AfterFunc(n.c.tick, func() {
-		if n.r.Tick(); !n.r.Resting() {
+		if n.r.Tick(); !n.r.Quiescent() {
 			n.c.ticks++
 		}
 		if n.idle != nil {

@@ -132,17 +132,17 @@ type Config struct {
 	StallAfter time.Duration
 	// Leaving returns the nodes that stop cleanly. A leader keeps their members out of the in-sync set. It may be nil.
 	Leaving func() []env.NodeID
-	// Shuns reports whether a node should get the leadership only if no other one can take it. It may be nil.
-	Shuns func(env.NodeID) bool
-	// Wish returns the nodes to which the members of the group should move. If it is nil, the
+	// LowPriority reports whether a node should get the leadership only if no other one can take it. It may be nil.
+	LowPriority func(env.NodeID) bool
+	// Targets returns the nodes to which the members of the group should move. If it is nil, the
 	// members stay where they are.
-	Wish func() Wish
+	Targets func() Targets
 	// SnapshotTimeout is the time without progress after which a leader gives up sending a
 	// snapshot.
 	SnapshotTimeout time.Duration
-	// Hurry is called when the leader says that commits wait for this replica's snapshot, with the time for which that
-	// holds, and with 0 when they do not wait any more. It may be nil.
-	Hurry func(time.Duration)
+	// Unthrottle is called when the leader says that commits wait for this replica's snapshot, with the time for
+	// which that holds, and with 0 when they do not wait any more. It may be nil.
+	Unthrottle func(time.Duration)
 	// Space reports whether the disks and the journal have room for this many bytes of entries. The
 	// room that is reserved for small entries does not count.
 	Space func(bytes int64) bool

@@ -26,7 +26,7 @@
 //	checkpoint.go                  when checkpoints are made
 //	snapshot_send.go, snapshot_install.go
 //	                               snapshots for members that lag far behind
-//	snapshot_hurry.go              when commits wait for a snapshot
+//	snapshot_unthrottle.go         when commits wait for a snapshot
 //	compare.go, difference.go      how replicas are compared, and what follows if they differ
 //	survivor.go                    how one of two voters goes on without the other
 //	takeover.go                    how one replica continues alone
@@ -104,7 +104,7 @@
 // later changes from the log. Raft's configuration, the nodes of the members, the in-sync set and
 // the check of senders all follow from the membership.
 //
-// Config.Wish names the nodes on which the members should be. The replicas on these nodes are
+// Config.Targets names the nodes on which the members should be. The replicas on these nodes are
 // called the target replicas. The leader changes the membership one step at a time, until the
 // members are the target replicas. It does not store a plan. Instead, it derives the next step at
 // each tick from the present state, so nothing has to be handed over after a crash or an election:

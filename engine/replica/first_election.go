@@ -21,7 +21,7 @@ const firstVoterWait = 3 * time.Second
 // isNewGroup reports whether this is a new group of a managed cluster. A group counts as new if
 // this replica is still in its first term and has an empty log.
 func (r *Replica) isNewGroup() bool {
-	return r.term == r.campaign.firstTerm && r.lastIndex == 0 && r.cfg.Wish != nil
+	return r.term == r.campaign.firstTerm && r.lastIndex == 0 && r.cfg.Targets != nil
 }
 
 // enterFirstTerm moves a first member of a new group from term 0 to Config.FirstTerm. That needs no write, because

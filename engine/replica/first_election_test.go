@@ -18,7 +18,7 @@ func TestNobodyWaitsForALostFirstVoter(t *testing.T) {
 		asked int
 	}{{1, 2}, {3, 0}} {
 		w := newWorld(t, 102)
-		w.r.cfg.Wish = func() Wish { return Wish{} }
+		w.r.cfg.Targets = func() Targets { return Targets{} }
 		w.r.cfg.Idle = NewIdle(w.r.env, quiet.DefaultConfig(), func(env.GroupID) *Replica { return w.r }, func(env.NodeID, wire.Message) {})
 		w.r.campaign.startedAt = w.r.now()
 		w.tick()

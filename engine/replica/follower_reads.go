@@ -27,7 +27,7 @@ func (r *Replica) CloseFollowers(dst []env.NodeID, lag time.Duration) []env.Node
 		if !member || id == r.cfg.Self || s.matchOf(id) == 0 || slices.Contains(r.differing(), m.Node) {
 			continue
 		}
-		if r.now()-s.tracker.CaughtUp(id) <= lag || r.Resting() && r.nodeUp(m) {
+		if r.now()-s.tracker.CaughtUp(id) <= lag || (r.Quiescent() && r.nodeUp(m)) {
 			dst = append(dst, m.Node)
 		}
 	}

@@ -71,7 +71,7 @@ func TestInSyncSetIsAccurate(t *testing.T) {
 	slow.boot(false)
 	c.waitInSync(1, 2, 3)
 	c.produce(1)
-	c.target = Wish{Voters: []env.NodeID{1, 2, 4}}
+	c.target = Targets{Voters: []env.NodeID{1, 2, 4}}
 	c.waitInSync(1, 2, 4)
 	c.produce(1)
 	c.run(5 * time.Second) // long enough for the group to quiesce

@@ -174,7 +174,7 @@ func (r *Replica) answers(id env.ReplicaID) bool {
 	// if a transfer fails because the follower was cut off, the follower has been silent for too
 	// long by then, and the leader does not choose the same follower again.
 	limit := time.Duration(r.elections.every()) * r.electionTimeout() * 3 / 4
-	if r.Resting() || s.wasQuiescent {
+	if r.Quiescent() || s.wasQuiescent {
 		// The replicas of a quiescent group send no heartbeats. Only their nodes do, and the time between
 		// two of these heartbeats (beats) may be longer than an election timeout.
 		heard = max(heard, r.cfg.Idle.groups.Fresh(r.members.Node(id)))
@@ -187,19 +187,19 @@ func (r *Replica) transferring() bool { return r.Finishing() || r.rn.BasicStatus
 
 // successor returns which of the given voters has the longest durable log, and the last index of that log.
 // It ignores voters that may not take over, and voters on nodes for which the function `avoid` returns
-// true. Nodes that Config.Shuns names come last.
+// true. Nodes for which Config.LowPriority is true come last.
 func (r *Replica) successor(ids []env.ReplicaID, avoid func(env.NodeID) bool) (best env.ReplicaID, most uint64) {
-	bestShunned := false
+	bestIsLow := false
 	for _, id := range ids {
 		match := r.insync.matchOf(id)
 		node := r.members.Node(id)
 		if id == r.cfg.Self || match == 0 || !r.mayTakeOver(id) || (avoid != nil && avoid(node)) {
 			continue
 		}
-		shunned := r.cfg.Shuns != nil && r.cfg.Shuns(node)
-		if best == 0 || (bestShunned && !shunned) || (shunned == bestShunned && match > most) {
+		low := r.cfg.LowPriority != nil && r.cfg.LowPriority(node)
+		if best == 0 || (bestIsLow && !low) || (low == bestIsLow && match > most) {
 			best, most = id, match
-			bestShunned = shunned
+			bestIsLow = low
 		}
 	}
 	return best, most

@@ -73,7 +73,7 @@ func (r *Replica) validPhases() error {
 		return fmt.Errorf("%w: stage %v, raft running: %v", ErrPhase, s, r.rn != nil)
 	case s == fenced && r.life.fenced == nil:
 		return fmt.Errorf("%w: fenced without a reason", ErrPhase)
-	case r.Resting() && (s != serving || in.phase != noSnapshot):
+	case r.Quiescent() && (s != serving || in.phase != noSnapshot):
 		return fmt.Errorf("%w: quiescent in stage %v with %v", ErrPhase, s, in.phase)
 	case (in.phase >= staged) != (in.files != nil):
 		return fmt.Errorf("%w: %v, files present: %v", ErrPhase, in.phase, in.files != nil)

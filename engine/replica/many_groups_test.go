@@ -214,8 +214,8 @@ func (c *crowd) checkLeaders(groups int, rests bool) {
 				led++
 			}
 		}
-		if rests && n.idle.Resting() != groups {
-			c.b.Errorf("%d of %d replicas are quiescent on node %d", n.idle.Resting(), groups, n.id)
+		if rests && n.idle.QuiescentCount() != groups {
+			c.b.Errorf("%d of %d replicas are quiescent on node %d", n.idle.QuiescentCount(), groups, n.id)
 		}
 	}
 	if led != groups {

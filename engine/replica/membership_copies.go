@@ -32,25 +32,25 @@ type Removal struct {
 
 // mayRemove reports whether the members that stay have good copies. Only the fields Fewer and Empty of `removal` need
 // to be set.
-func (r *Replica) mayRemove(now time.Duration, w Wish, removal Removal) bool {
-	if w.Verifier == nil {
+func (r *Replica) mayRemove(now time.Duration, t Targets, removal Removal) bool {
+	if t.Verifier == nil {
 		return true
 	}
-	removal.Voters = w.Voters
+	removal.Voters = t.Voters
 	removal.Commit = r.commit
 	for _, m := range r.members.Members {
 		inSync := now-r.insync.tracker.CaughtUp(m.ID) <= r.cfg.ISRLag && r.insync.matchOf(m.ID) > 0
-		if slices.Contains(w.Voters, m.Node) && (m.ID == r.cfg.Self || (inSync && r.answers(m.ID))) {
+		if slices.Contains(t.Voters, m.Node) && (m.ID == r.cfg.Self || (inSync && r.answers(m.ID))) {
 			removal.Stay = append(removal.Stay, m)
 		}
 	}
-	return w.Verifier.Verified(removal)
+	return t.Verifier.Verified(removal)
 }
 
 // mayDismiss is mayRemove for a learner. One that is lost has no copy that could be kept.
-func (r *Replica) mayDismiss(now time.Duration, w Wish, m membership.Member) bool {
-	if slices.Contains(w.Lost, m.Node) || r.changes.reportOf(m.Node, m.ID) != nil {
+func (r *Replica) mayDismiss(now time.Duration, t Targets, m membership.Member) bool {
+	if slices.Contains(t.Lost, m.Node) || r.changes.reportOf(m.Node, m.ID) != nil {
 		return true
 	}
-	return r.mayRemove(now, w, Removal{Empty: r.insync.matchOf(m.ID) == 0 && r.answers(m.ID)})
+	return r.mayRemove(now, t, Removal{Empty: r.insync.matchOf(m.ID) == 0 && r.answers(m.ID)})
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
-// Wish lists the nodes that should have a replica of a group (the target replicas). The leader moves
+// Targets lists the nodes that should have a replica of a group. The leader moves
 // the members of the group to these nodes, step by step. After an election, the new leader continues
 // from the membership that it finds.
-type Wish struct {
+type Targets struct {
 	Voters   []env.NodeID // nodes that should have a voter; if empty, there are no target replicas
 	Learners []env.NodeID // nodes that should have a learner
 	// Lost are nodes that never come back. If a voter on such a node is not a target replica, it is
@@ -23,24 +23,24 @@ type Wish struct {
 }
 
 // none reports whether there are no target replicas.
-func (w Wish) none() bool { return len(w.Voters) == 0 }
+func (t Targets) none() bool { return len(t.Voters) == 0 }
 
 // wants reports whether the group should have a replica on a node, as a voter or a learner.
-func (w Wish) wants(node env.NodeID) bool {
-	return slices.Contains(w.Voters, node) || slices.Contains(w.Learners, node)
+func (t Targets) wants(node env.NodeID) bool {
+	return slices.Contains(t.Voters, node) || slices.Contains(t.Learners, node)
 }
 
-func (r *Replica) target() Wish {
-	if r.cfg.Wish == nil {
-		return Wish{}
+func (r *Replica) targets() Targets {
+	if r.cfg.Targets == nil {
+		return Targets{}
 	}
-	return r.cfg.Wish()
+	return r.cfg.Targets()
 }
 
 // Reconsider is called when the target replicas may have changed. It wakes the group if this
 // replica is a quiescent leader and the members are not the target replicas.
 func (r *Replica) Reconsider() {
-	if r.Resting() && r.role == env.Leader && !r.membersSettled() {
+	if r.Quiescent() && r.role == env.Leader && !r.membersSettled() {
 		r.noteActivity()
 	}
 }
@@ -51,11 +51,11 @@ func (r *Replica) nextChange(now time.Duration) *raftpb.ConfChangeV2 {
 	if r.members.Joint() {
 		return r.leaveJoint()
 	}
-	w := r.target()
-	for _, step := range [...]func(time.Duration, Wish) *raftpb.ConfChangeV2{
+	t := r.targets()
+	for _, step := range [...]func(time.Duration, Targets) *raftpb.ConfChangeV2{
 		r.promoteLearner, r.replaceLost, r.removeLost, r.addLearner, r.swapVoters, r.removeLearner,
 	} {
-		if cc := step(now, w); cc != nil {
+		if cc := step(now, t); cc != nil {
 			return cc
 		}
 	}
@@ -89,16 +89,16 @@ const waitForPair = time.Minute
 // not for ever, because records are acknowledged with a single copy meanwhile. If min ISR is above
 // 1, the first learner does not wait at all, because the group refuses all writes until it has a
 // second voter.
-func (r *Replica) promoteLearner(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
+func (r *Replica) promoteLearner(now time.Duration, t Targets) *raftpb.ConfChangeV2 {
 	voters, _ := splitIDs(r.members.Members)
-	size := len(w.Voters)
-	if w.none() {
+	size := len(t.Voters)
+	if t.none() {
 		size = len(r.members.Members)
 	}
 	if len(voters) >= size {
 		return nil
 	}
-	ready := r.promotable(now, w)
+	ready := r.promotable(now, t)
 	alone := len(voters) == 1 && size > 2
 	var cc *raftpb.ConfChangeV2
 	var err error
@@ -117,9 +117,9 @@ func (r *Replica) promoteLearner(now time.Duration, w Wish) *raftpb.ConfChangeV2
 }
 
 // promotable returns the learners that should be voters and have caught up.
-func (r *Replica) promotable(now time.Duration, w Wish) (ready []env.ReplicaID) {
+func (r *Replica) promotable(now time.Duration, t Targets) (ready []env.ReplicaID) {
 	for _, m := range r.members.Members {
-		if m.Learner && (w.none() || slices.Contains(w.Voters, m.Node)) && r.canVote(now, m.ID) {
+		if m.Learner && (t.none() || slices.Contains(t.Voters, m.Node)) && r.canVote(now, m.ID) {
 			ready = append(ready, m.ID)
 		}
 	}
@@ -134,10 +134,10 @@ func (r *Replica) canVote(now time.Duration, id env.ReplicaID) bool {
 
 // replaceLost returns a change that replaces a lost member by a new learner on the same node. A
 // member that should leave the group anyway is not replaced.
-func (r *Replica) replaceLost(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
+func (r *Replica) replaceLost(_ time.Duration, t Targets) *raftpb.ConfChangeV2 {
 	for i := range r.changes.reports {
 		l := &r.changes.reports[i]
-		if l.Replica == 0 || !w.none() && !w.wants(l.Node) {
+		if l.Replica == 0 || (!t.none() && !t.wants(l.Node)) {
 			continue
 		}
 		m, _ := r.members.OnNode(l.Node)
@@ -151,10 +151,10 @@ func (r *Replica) replaceLost(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
 
 // addLearner returns a change that adds a learner to the group. The learner's node must be one that
 // should have a replica, and must have reported that it has none.
-func (r *Replica) addLearner(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
+func (r *Replica) addLearner(_ time.Duration, t Targets) *raftpb.ConfChangeV2 {
 	for i := range r.changes.reports {
 		l := &r.changes.reports[i]
-		if _, member := r.members.OnNode(l.Node); member || !w.wants(l.Node) {
+		if _, member := r.members.OnNode(l.Node); member || !t.wants(l.Node) {
 			continue
 		}
 		if cc, err := r.members.Add(l.member()); err == nil {
@@ -171,14 +171,14 @@ func (r *Replica) addLearner(_ time.Duration, w Wish) *raftpb.ConfChangeV2 {
 //   - The learners among them have caught up.
 //   - A majority of them respond (see enoughRespond).
 //   - If a voter is removed, those that stay have good copies (see mayRemove).
-func (r *Replica) swapVoters(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
-	if w.none() {
+func (r *Replica) swapVoters(now time.Duration, t Targets) *raftpb.ConfChangeV2 {
+	if t.none() {
 		return nil
 	}
 	var promoted, removed []env.ReplicaID
 	present := 0
 	for _, m := range r.members.Members {
-		wanted := slices.Contains(w.Voters, m.Node)
+		wanted := slices.Contains(t.Voters, m.Node)
 		switch {
 		case wanted && m.Learner && !r.canVote(now, m.ID):
 			return nil
@@ -195,10 +195,10 @@ func (r *Replica) swapVoters(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 		r.changes.exchange = exchange{}
 		return nil
 	}
-	if present < len(w.Voters) || !r.enoughRespond(now, r.changes.exchangePlanned(now, w.Voters), w.Voters) {
+	if present < len(t.Voters) || !r.enoughRespond(now, r.changes.exchangePlanned(now, t.Voters), t.Voters) {
 		return nil
 	}
-	if len(removed) > 0 && !r.mayRemove(now, w, Removal{Fewer: len(removed) > len(promoted)}) {
+	if len(removed) > 0 && !r.mayRemove(now, t, Removal{Fewer: len(removed) > len(promoted)}) {
 		return nil
 	}
 	cc, err := r.members.Swap(promoted, removed)
@@ -209,12 +209,12 @@ func (r *Replica) swapVoters(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 }
 
 // removeLearner returns a change that removes a learner that is not a target replica.
-func (r *Replica) removeLearner(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
-	if w.none() {
+func (r *Replica) removeLearner(now time.Duration, t Targets) *raftpb.ConfChangeV2 {
+	if t.none() {
 		return nil
 	}
 	for _, m := range r.members.Members {
-		if m.Learner && !w.wants(m.Node) && r.mayDismiss(now, w, m) {
+		if m.Learner && !t.wants(m.Node) && r.mayDismiss(now, t, m) {
 			if cc, err := r.members.Dismiss(m.ID); err == nil {
 				return cc
 			}
@@ -226,11 +226,11 @@ func (r *Replica) removeLearner(now time.Duration, w Wish) *raftpb.ConfChangeV2 
 // removeLost returns a change that removes a lost voter. While a voter that never votes again is a
 // member, a quorum needs more of the other voters.
 //
-// But a node in Wish.Lost may still run and be a part of the quorum, because an operator can remove
+// But a node in Targets.Lost may still run and be a part of the quorum, because an operator can remove
 // any node by force. So a majority of the remaining voters must respond.
-func (r *Replica) removeLost(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
+func (r *Replica) removeLost(now time.Duration, t Targets) *raftpb.ConfChangeV2 {
 	c := &r.changes
-	lost := r.lostVoters(w)
+	lost := r.lostVoters(t)
 	switch {
 	case len(lost) == 0:
 		c.lostSince = 0
@@ -249,16 +249,16 @@ func (r *Replica) removeLost(now time.Duration, w Wish) *raftpb.ConfChangeV2 {
 }
 
 // lostVoters returns the other voters that are lost and are not target replicas. A voter is lost if
-// its node has reported this, or if the node is in Wish.Lost.
-func (r *Replica) lostVoters(w Wish) (lost []env.ReplicaID) {
-	if w.none() {
+// its node has reported this, or if the node is in Targets.Lost.
+func (r *Replica) lostVoters(t Targets) (lost []env.ReplicaID) {
+	if t.none() {
 		return nil
 	}
 	for _, m := range r.members.Members {
-		if m.Learner || m.ID == r.cfg.Self || w.wants(m.Node) {
+		if m.Learner || m.ID == r.cfg.Self || t.wants(m.Node) {
 			continue
 		}
-		if r.changes.reportOf(m.Node, m.ID) != nil || slices.Contains(w.Lost, m.Node) {
+		if r.changes.reportOf(m.Node, m.ID) != nil || slices.Contains(t.Lost, m.Node) {
 			lost = append(lost, m.ID)
 		}
 	}

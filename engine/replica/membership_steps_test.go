@@ -10,7 +10,7 @@ import (
 )
 
 // moveTo changes the target replicas.
-func (c *cluster) moveTo(voters ...env.NodeID) { c.target = Wish{Voters: voters} }
+func (c *cluster) moveTo(voters ...env.NodeID) { c.target = Targets{Voters: voters} }
 
 // setMinISROne sets min ISR to 1, so that a leader without followers can acknowledge.
 func (c *cluster) setMinISROne() {
@@ -42,7 +42,7 @@ func TestGroupMovesToTargetReplicas(t *testing.T) {
 func TestTargetLearnerIsNotPromoted(t *testing.T) {
 	c := newClusterOn(t, 4, 3, 1)
 	c.produce(20)
-	c.target = Wish{Voters: []env.NodeID{1, 2, 3}, Learners: []env.NodeID{4}}
+	c.target = Targets{Voters: []env.NodeID{1, 2, 3}, Learners: []env.NodeID{4}}
 	c.waitSettled()
 	c.produce(5)
 	f := c.nodes[3]
@@ -85,7 +85,7 @@ func TestVotersBecomeLearnersWhileOneIsAway(t *testing.T) {
 		away = c.nodes[2]
 	}
 	away.crash(false)
-	c.target = Wish{Voters: []env.NodeID{1, 2, 3}, Learners: []env.NodeID{4, 5}}
+	c.target = Targets{Voters: []env.NodeID{1, 2, 3}, Learners: []env.NodeID{4, 5}}
 	c.until(func() bool {
 		l := c.leader()
 		if l == nil {
@@ -165,7 +165,7 @@ func TestLostVoterStaysWhileTheQuorumNeedsIt(t *testing.T) {
 	down := c.nodes[int(l.id)%3]
 	lost := c.nodes[int(down.id)%3]
 	down.crash(false)
-	c.target = Wish{Voters: []env.NodeID{l.id, down.id}, Lost: []env.NodeID{lost.id}}
+	c.target = Targets{Voters: []env.NodeID{l.id, down.id}, Lost: []env.NodeID{lost.id}}
 	c.run(5 * time.Second)
 	if l.r.members.Joint() || len(l.r.members.Members) != 3 {
 		t.Fatalf("the members have changed: %s", c)
@@ -185,7 +185,9 @@ func TestSilentLostVoterIsRemovedFirst(t *testing.T) {
 	others[1].crash(false)
 	others[2].crash(false)
 	c.nodes[5].crash(false)
-	c.target = Wish{Voters: []env.NodeID{l.id, others[2].id, others[3].id, 6}, Lost: []env.NodeID{others[0].id, others[1].id}}
+	c.target = Targets{
+		Voters: []env.NodeID{l.id, others[2].id, others[3].id, 6}, Lost: []env.NodeID{others[0].id, others[1].id},
+	}
 	c.until(func() bool { return !l.r.members.Joint() && len(l.r.members.Members) == 3 }, "group without its lost voters")
 	c.produce(5)
 }
@@ -314,7 +316,7 @@ func TestAnAbandonedExchangeIsForgotten(t *testing.T) {
 	}
 	c.moveTo(1, 2, 3)
 	l.r.quiescence.offerAt = 0 // so that it may quiesce before it reviews the members again
-	c.until(l.r.Resting, "quiescent leader")
+	c.until(l.r.Quiescent, "quiescent leader")
 	if e := l.r.changes.exchange; e.voters != nil {
 		t.Errorf("the leader still plans the exchange %+v", e)
 	}

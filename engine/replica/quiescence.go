@@ -44,13 +44,13 @@ func (a activity) mayBecome(next phase) bool { return a != quiescent || next == 
 
 func (a activity) String() string { return [...]string{"inactive", "active", "quiescent"}[a] }
 
-// Resting reports whether the replica is quiescent.
-func (r *Replica) Resting() bool { return r.quiescence.activity == quiescent }
+// Quiescent reports whether the replica is quiescent.
+func (r *Replica) Quiescent() bool { return r.quiescence.activity == quiescent }
 
 // noteActivity must be called for every event other than a heartbeat or a read. It wakes a quiescent
 // group.
 func (r *Replica) noteActivity() {
-	if r.Resting() {
+	if r.Quiescent() {
 		r.cfg.Idle.groups.Wake(r.cfg.Group)
 	} else {
 		become(r, &r.quiescence.activity, active)
@@ -66,7 +66,7 @@ func (r *Replica) noteActivity() {
 // less than the other half left for a second attempt.
 func (r *Replica) noteRead(timeout time.Duration) {
 	switch q := &r.quiescence; {
-	case !r.Resting() || timeout < r.electionTimeout() || r.leases.leader != nil:
+	case !r.Quiescent() || timeout < r.electionTimeout() || r.leases.leader != nil:
 		r.noteActivity()
 	case !q.watchesReads:
 		q.watchesReads = true
@@ -79,13 +79,13 @@ func (r *Replica) noteRead(timeout time.Duration) {
 	}
 }
 
-// Rouse wakes the group if it is quiescent. The node calls it when the members may have to change.
-func (r *Replica) Rouse() { r.noteActivity() }
+// Wake wakes the group if it is quiescent. The node calls it when the members may have to change.
+func (r *Replica) Wake() { r.noteActivity() }
 
 // endQuiescence is called when this replica stops. It wakes the other members if the group is
 // quiescent.
 func (r *Replica) endQuiescence() {
-	if r.Resting() {
+	if r.Quiescent() {
 		r.cfg.Idle.remove(r)
 		r.cfg.Idle.groups.Wake(r.cfg.Group)
 	}
@@ -173,9 +173,10 @@ func (r *Replica) flushHasWork() bool {
 // So a voter whose node is down does not keep the group awake. The type Idle wakes the group when
 // that node is back, or when the voter must leave the in-sync set.
 func (r *Replica) membersSettled() bool {
-	w, voters, up, missed := r.target(), 0, 0, 0
+	t := r.targets()
+	var voters, up, missed int
 	for _, m := range r.members.Members {
-		if w.none() && m.Learner || !w.none() && !slices.Contains(w.of(m.Learner), m.Node) {
+		if (t.none() && m.Learner) || (!t.none() && !slices.Contains(t.of(m.Learner), m.Node)) {
 			return false
 		}
 		if m.Learner {
@@ -192,7 +193,7 @@ func (r *Replica) membersSettled() bool {
 		}
 	}
 	return up > voters/2 && len(r.insync.inForce) == up+missed &&
-		(w.none() || voters == len(w.Voters) && len(r.members.Members) == voters+len(w.Learners))
+		(t.none() || (voters == len(t.Voters) && len(r.members.Members) == voters+len(t.Learners)))
 }
 
 // leavesInSyncAt returns the time at which a follower must leave the in-sync set, unless it answers
@@ -212,11 +213,11 @@ func (r *Replica) nodeUp(m membership.Member) bool {
 
 // of returns the nodes that should have a learner, if the parameter `learner` is true. Otherwise it
 // returns the nodes that should have a voter.
-func (w Wish) of(learner bool) []env.NodeID {
+func (t Targets) of(learner bool) []env.NodeID {
 	if learner {
-		return w.Learners
+		return t.Learners
 	}
-	return w.Voters
+	return t.Voters
 }
 
 // followerState returns the state of a follower for package quiet.

@@ -30,7 +30,7 @@ type Idle struct {
 
 	byGroup   map[env.GroupID]*Replica // the quiescent replicas by group
 	quiescent []*Replica               // the same replicas; quiescence.place is the index in this list
-	woken     []*Replica               // replicas that have woken since the last call of Roused
+	woken     []*Replica               // replicas that have woken since the last call of Woken
 	nextVisit int                      // index of the next replica that the method `visit` checks
 
 	dropAt time.Duration // when the next absent member must leave an in-sync set; 0 if none
@@ -57,8 +57,8 @@ func NewIdle(e env.Env, cfg quiet.Config, find func(env.GroupID) *Replica, send 
 	return i
 }
 
-// Resting returns the number of quiescent replicas on the node.
-func (i *Idle) Resting() int { return len(i.quiescent) }
+// QuiescentCount returns the number of quiescent replicas on the node.
+func (i *Idle) QuiescentCount() int { return len(i.quiescent) }
 
 // Tick must be called at each tick of the node, after Replica.Tick was called for the node's
 // replicas. These earlier calls count the replicas that are awake.
@@ -244,12 +244,12 @@ func (i *Idle) remove(r *Replica) {
 	i.woken = append(i.woken, r)
 }
 
-// Roused returns the replicas that have woken since the last call. The node must let them tick
+// Woken returns the replicas that have woken since the last call. The node must let them tick
 // again. The slice is valid until the next replica wakes.
-func (i *Idle) Roused() []*Replica {
-	roused := i.woken
+func (i *Idle) Woken() []*Replica {
+	woken := i.woken
 	i.woken = i.woken[:0]
-	return roused
+	return woken
 }
 
 // quietHost implements quiet.Host for Idle. It is a separate type, so that Idle does not export the
@@ -259,7 +259,7 @@ type quietHost struct{ idle *Idle }
 // Rest implements quiet.Host.
 func (h quietHost) Rest(from env.NodeID, g quiet.Grant) bool {
 	r := h.idle.replicaOf(g.Group)
-	if r == nil || r.Resting() || r.rn == nil || r.role != env.Follower || !g.Fits(from, r.followerState()) {
+	if r == nil || r.Quiescent() || r.rn == nil || r.role != env.Follower || !g.Fits(from, r.followerState()) {
 		return false
 	}
 	h.idle.add(r)

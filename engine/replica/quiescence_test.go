@@ -14,7 +14,7 @@ func withQuiescence(c *cluster) { c.idle = quiet.DefaultConfig() }
 
 func (c *cluster) quiescentMembers() (n int) {
 	for _, one := range c.nodes {
-		if one.loop.Alive() && one.r != nil && one.r.Resting() {
+		if one.loop.Alive() && one.r != nil && one.r.Quiescent() {
 			n++
 		}
 	}
@@ -188,7 +188,7 @@ func TestGroupQuiescesWithoutAnAbsentMember(t *testing.T) {
 // while it was cut off, although the group is quiescent and a learner cannot wake it by a campaign.
 func TestQuiescentGroupWakesForALearnerThatReturns(t *testing.T) {
 	c := newClusterOn(t, 4, 3, 1, withQuiescence)
-	c.target = Wish{Voters: []env.NodeID{1, 2, 3}, Learners: []env.NodeID{4}}
+	c.target = Targets{Voters: []env.NodeID{1, 2, 3}, Learners: []env.NodeID{4}}
 	c.produce(3)
 	c.waitQuiescent()
 	learner := c.nodes[3]
@@ -218,12 +218,12 @@ func TestSilentMemberLeavesTheInSyncSetOfAQuiescentGroup(t *testing.T) {
 }
 
 // TestQuiescentGroupMovesToNewTargetReplicas checks that a quiescent group notices new target
-// replicas by itself. The test does not call Reconsider or Rouse.
+// replicas by itself. The test does not call Reconsider or Wake.
 func TestQuiescentGroupMovesToNewTargetReplicas(t *testing.T) {
 	c := newClusterOn(t, 3, 3, 1, withQuiescence)
 	c.produce(3)
 	c.waitQuiescent()
-	c.target = Wish{Voters: []env.NodeID{1, 2}}
+	c.target = Targets{Voters: []env.NodeID{1, 2}}
 	began := c.k.Now()
 	c.until(func() bool { return len(c.leader().r.members.Members) == 2 }, "smaller group")
 	if took := time.Duration(c.k.Now() - began); took > 3*time.Second {

@@ -254,7 +254,7 @@ func (r *Replica) ReceiveControl(from env.NodeID, c wire.Control) {
 	r.noteActivity()
 	switch o := c.(type) {
 	case *wire.Unthrottle:
-		r.hurry(o)
+		r.unthrottle(o)
 	case *wire.SnapshotStatus:
 		r.SnapStatus(from, o)
 	case *wire.Leaving:
@@ -266,7 +266,7 @@ func (r *Replica) ReceiveControl(from env.NodeID, c wire.Control) {
 	case *wire.LeaseSupport:
 		r.supported(from, o)
 	case *wire.Verify, *wire.Verified:
-		if v := r.target().Verifier; v != nil {
+		if v := r.targets().Verifier; v != nil {
 			v.Receive(from, o)
 		}
 	default: // messages of other kinds are for the node, or from a newer version

@@ -65,8 +65,8 @@ func (r *Replica) askToLeave(now time.Duration) {
 	r.departure.askAt = now + removalEvery
 	// The target replicas are asked, too, because all members that this replica knows may have been
 	// replaced.
-	w := r.target()
-	nodes := slices.Concat(w.Voters, w.Learners)
+	t := r.targets()
+	nodes := slices.Concat(t.Voters, t.Learners)
 	for _, m := range r.members.Members {
 		nodes = append(nodes, m.Node)
 	}

@@ -42,7 +42,7 @@ const reportLife = 10 * time.Second
 func (r *Replica) Lost(l Lost) (Grant, bool) {
 	r.noteLostFirstVoter(l.Node)
 	m, ok := r.members.OnNode(l.Node)
-	if r.CheckLeader() != nil || l.Group != r.cfg.Group || !ok && !r.target().wants(l.Node) || m.ID == r.cfg.Self {
+	if r.CheckLeader() != nil || l.Group != r.cfg.Group || (!ok && !r.targets().wants(l.Node)) || m.ID == r.cfg.Self {
 		return Grant{}, false
 	}
 	if grant, granted := r.grantFor(l); granted {
@@ -123,7 +123,7 @@ func (r *Replica) forgetFinished(now time.Duration) {
 		m, member := r.members.Member(s.id)
 		return !member || !m.Learner
 	})
-	if !slices.Equal(c.exchange.voters, r.target().Voters) {
+	if !slices.Equal(c.exchange.voters, r.targets().Voters) {
 		c.exchange = exchange{}
 	}
 }
@@ -136,5 +136,5 @@ func (r *Replica) settled(l Lost) bool {
 	if m, member := r.members.OnNode(l.Node); member {
 		return m.ID != l.Replica
 	}
-	return !r.target().wants(l.Node)
+	return !r.targets().wants(l.Node)
 }

@@ -21,12 +21,12 @@ import (
 type sendings []sending
 
 type sending struct {
-	to       env.ReplicaID
-	ref      ship.Ref
-	message  *raftpb.Message // the MsgSnap that offers the snapshot
-	repeatAt time.Duration   // when the message is sent again if the member reports nothing before
-	deadline time.Duration
-	hurried  bool // the member was told that commits wait for it
+	to          env.ReplicaID
+	ref         ship.Ref
+	message     *raftpb.Message // the MsgSnap that offers the snapshot
+	repeatAt    time.Duration   // when the message is sent again if the member reports nothing before
+	deadline    time.Duration
+	unthrottled bool // the member was told that commits wait for it
 }
 
 // repeatOfferAfter is how long a member may report nothing before the leader sends the MsgSnap
@@ -86,7 +86,7 @@ func (s *sendings) began(r *Replica, m *raftpb.Message) {
 	s.end(r, to)
 	now := r.now()
 	*s = append(*s, sending{to: to, ref: ref, message: m, repeatAt: now + repeatOfferAfter, deadline: now + r.cfg.SnapshotTimeout})
-	r.tellHurry(s.of(to)) // before the offer, which a member that is busy with other snapshots would decline
+	r.tellUnthrottle(s.of(to)) // before the offer, which a member that is busy with other snapshots would decline
 	r.trace(env.Event{Kind: env.EventSnapshotSent, Peer: to, Index: ref.Index, Term: ref.Term})
 }
 

@@ -78,7 +78,7 @@ func (r *Replica) needsLostVoter(now time.Duration) bool {
 		return false
 	}
 	silent := now-r.insync.tracker.LastHeard(other.ID) > r.electionTimeout()/2
-	return r.changes.reportOf(other.Node, other.ID) != nil || (silent && slices.Contains(r.target().Lost, other.Node))
+	return r.changes.reportOf(other.Node, other.ID) != nil || (silent && slices.Contains(r.targets().Lost, other.Node))
 }
 
 // ErrChanging means that the log has a change of the members which is not applied.

@@ -5,7 +5,7 @@ import "github.com/lockstep-log/lockstep/engine/env"
 // Tick advances raft's clock by one tick and checks all deadlines. On a leader, it also requests a
 // review of the in-sync set and of the membership.
 func (r *Replica) Tick() {
-	if r.Resting() {
+	if r.Quiescent() {
 		return
 	}
 	shares := r.rn != nil && r.sharesTick()

@@ -175,7 +175,7 @@ func TestCrowdedLeaderThatHearsNothingStepsDown(t *testing.T) {
 		c.waitQuiescent()
 		l := c.leader()
 		c.drop = func(_, to env.NodeID) bool { return to == l.id }
-		c.until(func() bool { return !l.r.Resting() }, "waking")
+		c.until(func() bool { return !l.r.Quiescent() }, "waking")
 		c.run(2*l.r.electionTimeout() + c.tick)
 		if l.r.role == env.Leader {
 			t.Errorf("seed %d: it still leads", seed+1)

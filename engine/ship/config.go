@@ -19,7 +19,7 @@ type Config struct {
 	ChunkTimeout time.Duration
 
 	// ReceiveBytes limits the bytes per second that this node requests from other nodes, in all
-	// transfers together. Requests above the limit are delayed, but see Ship.Hurry. Default 64 MiB;
+	// transfers together. Requests above the limit are delayed, but see Ship.Unthrottle. Default 64 MiB;
 	// simulations use 12 to 512 KiB.
 	ReceiveBytes int64
 	// SendBytes limits the bytes per second that this node sends to other nodes. Requests above the

@@ -16,7 +16,7 @@
 //	registry.go           which files were verified
 //	staged.go             the result of a transfer
 //	budget.go             limits the bytes per second
-//	hurry.go              lifts these limits, and repeats requests early, while commits wait
+//	unthrottle.go         lifts these limits, and repeats requests early, while commits wait
 //	room.go               whether a snapshot fits on the disk, and how far it has come
 //	valid.go              the invariants of a transfer
 //	inspect.go            reads manifests and progress files for people
@@ -55,10 +55,10 @@
 //	no answer  requests the piece again and doubles the timeout, up to 8*ChunkTimeout. After two
 //	           timeouts in a row it requests the piece from the next node, and after one if the
 //	           source has sent nothing at all while another has (HeardSince). It still accepts late answers.
-//	           A hurried snapshot begins with a quarter of the timeout once a node has lacked the file.
+//	           An unthrottled snapshot begins with a quarter of the timeout once a node has lacked the file.
 //
 // If a piece is still missing after three later requests were answered, it is requested again at
-// once. A hurried snapshot repeats a request after an eighth of the timeout, also to the leader, and
+// once. An unthrottled snapshot repeats a request after an eighth of the timeout, also to the leader, and
 // goes on with the node that delivers first.
 //
 // If the checksum of a complete file is wrong, the file is fetched again. If one node has sent the
@@ -186,7 +186,7 @@
 //     one batch, the files that were completed since the last SyncDir (together at most one
 //     interval, plus one long file), and the pieces that were on their way.
 //   - In any period a node sends at most SendBytes per second, and requests at most ReceiveBytes
-//     per second, plus one piece in each direction. Snapshots for which Hurry was called do not count.
+//     per second, plus one piece in each direction. Snapshots for which Unthrottle was called do not count.
 //
 // # Known gaps
 //

@@ -40,17 +40,17 @@ type Ship struct {
 	cfg   Config
 	port  Port
 
-	server    server
-	receive   budget
-	transfers []*transfer // running transfers, in the order in which they began
-	downloads []*download // running downloads, in the order in which they began
-	staged    []*Staged   // complete snapshots and repairs that can still be used
-	registry  registry
-	preferred env.GroupID // see Prefer; 0 if there is none
-	hurried   []hurry
-	ids       uint64 // the id of the last request; 0 before the first
-	stats     Stats
-	closed    bool
+	server      server
+	receive     budget
+	transfers   []*transfer // running transfers, in the order in which they began
+	downloads   []*download // running downloads, in the order in which they began
+	staged      []*Staged   // complete snapshots and repairs that can still be used
+	registry    registry
+	preferred   env.GroupID // see Prefer; 0 if there is none
+	unthrottled []exemption
+	ids         uint64 // the id of the last request; 0 before the first
+	stats       Stats
+	closed      bool
 }
 
 // Stats has counters since the start of the process, and the current use of the limits.
@@ -114,7 +114,8 @@ func (s *Ship) Stats() Stats {
 			now.Repairs++
 		}
 	}
-	now.Stages = min(now.Stages, now.StagesLimit) // a transfer that began beyond the limit goes on when its hurry ends
+	// A transfer that began beyond the limit goes on when it is throttled again.
+	now.Stages = min(now.Stages, now.StagesLimit)
 	return now
 }
 

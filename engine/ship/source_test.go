@@ -106,15 +106,16 @@ func TestMissingFileCostsNoTimeout(t *testing.T) {
 	}
 }
 
-// TestAHurriedSnapshotSoonGivesUpASilentSource lets the leader lack a file of its snapshot, while the other source is down.
-func TestAHurriedSnapshotSoonGivesUpASilentSource(t *testing.T) {
+// TestAnUnthrottledSnapshotSoonGivesUpASilentSource lets the leader lack a file of its snapshot, while the other
+// source is down.
+func TestAnUnthrottledSnapshotSoonGivesUpASilentSource(t *testing.T) {
 	w := newWorld(t, 42, 3, small)
 	w.replicate(randomFiles(42, 3000))
 	ref := w.offer(10)
 	w.host(2).files = map[string][]byte{}
 	w.host(3).crash(true, diskmodel.LoseAll)
 	p := w.host(1).p
-	p.Do(func() { p.ship.Hurry(group, time.Hour) })
+	p.Do(func() { p.ship.Unthrottle(group, time.Hour) })
 	begin := w.k.Now()
 	o := w.stage(ref, nil)
 	w.until(func() bool { return o.done > 0 })

@@ -12,7 +12,7 @@ import (
 
 // This file is for logs without a journal (Config.Alone). Batches that were appended after the last
 // checkpoint exist only in the segments of the log. Callers use Append and CheckpointFrom instead
-// of Apply. They call Harden to make appended batches durable. After Open, Salvage recovers the
+// of Apply. They call Sync to make appended batches durable. After Open, Salvage recovers the
 // batches that follow the checkpoint. Package direct uses logs of this kind for partitions that are
 // not replicated.
 
@@ -20,7 +20,7 @@ import (
 const aloneTerm = 0
 
 // Append adds a batch at the end of the log and returns its base offset. It does not make the batch
-// durable: the caller must call Harden for that.
+// durable: the caller must call Sync for that.
 func (l *Log) Append(batch []byte) (base int64, err error) {
 	if !l.opened || !l.cfg.Alone {
 		panic("wal: Append before Open, or to a log with a journal")
@@ -102,10 +102,10 @@ func (l *Log) CheckpointFrom(offset int64, done func(machine.Checkpoint, error))
 	})
 }
 
-// Harden makes all appended batches durable: their bytes, and the file names of new segments. If
+// Sync makes all appended batches durable: their bytes, and the file names of new segments. If
 // the disk is full, the error is env.ErrNoSpace. The unwritten bytes then stay in memory, and a
-// later Harden can make them durable.
-func (l *Log) Harden(done func(error)) {
+// later Sync can make them durable.
+func (l *Log) Sync(done func(error)) {
 	l.flush()
 	l.zeroAhead()
 	left, full := 1, error(nil)

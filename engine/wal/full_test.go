@@ -249,7 +249,7 @@ func TestASyncWithoutSpaceIsFatal(t *testing.T) {
 		d.failAt, d.failure = d.syncs+1, env.ErrNoSpace
 		var answers []error
 		if alone {
-			p.log.Harden(func(err error) { answers = append(answers, err) })
+			p.log.Sync(func(err error) { answers = append(answers, err) })
 		} else {
 			p.log.Checkpoint(nil, func(_ machine.Checkpoint, err error) { answers = append(answers, err) })
 		}

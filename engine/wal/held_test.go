@@ -105,7 +105,7 @@ func TestFullDiskAndARemovedSegment(t *testing.T) {
 		apply(wal.AppendTrimCommand(nil, 1<<40))
 		done := false
 		p.log.Checkpoint(nil, func(machine.Checkpoint, error) { done = true })
-		for p.log.Doomed() > 0 && stepOthers(p.mount) {
+		for p.log.TrimmedSegments() > 0 && stepOthers(p.mount) {
 		}
 		p.mount.full = true
 		p.until(func() bool { return done })

@@ -241,7 +241,7 @@ func (l *Log) Fingerprint() uint64 {
 
 // Close closes the files without a sync. If the log has a journal, nothing is lost, because the
 // journal has all entries after the last checkpoint. A log without a journal may lose the batches
-// that no call of Harden has made durable.
+// that no call of Sync has made durable.
 func (l *Log) Close() {
 	l.dead = true
 	l.tail.reset()

@@ -83,7 +83,7 @@ func (l *Log) Salvage(t *env.Task, durable int64) (Salvaged, error) {
 		l.flush()
 		l.cut(s)
 	}
-	return found, t.AwaitError(l.Harden)
+	return found, t.AwaitError(l.Sync)
 }
 
 // dropRest removes the segments that begin after the end of the log, and syncs the directory.

@@ -17,8 +17,8 @@ func (l *Log) trim(offset int64) int64 {
 	return offset
 }
 
-// Doomed returns the number of trimmed segments whose files stay until the next checkpoint.
-func (l *Log) Doomed() int { return len(l.trimmed) }
+// TrimmedSegments returns the number of trimmed segments whose files stay until the next checkpoint.
+func (l *Log) TrimmedSegments() int { return len(l.trimmed) }
 
 // countGone returns how many segments are entirely below the given offset.
 func (l *Log) countGone(offset int64) (gone int) {

@@ -64,7 +64,7 @@ func (l *Log) writePiece(s *segment, w piece, done func(error)) {
 
 // waitForSpace keeps a piece whose write has failed because the disk is full. Any other error stops
 // the log. The piece can wait, because the journal has made the same entries durable. In a log
-// without a journal, Harden reports an error until the piece is written.
+// without a journal, Sync reports an error until the piece is written.
 func (l *Log) waitForSpace(s *segment, w piece, err error) {
 	if !errors.Is(err, env.ErrNoSpace) {
 		l.failed(err)

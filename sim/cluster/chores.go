@@ -41,9 +41,9 @@ func lastMove(s *metadata.State) metadata.Command {
 		return nil
 	}
 	for p := range s.Partitions(t) {
-		to := slices.Clone(p.Wish[:len(p.Wish)-1])
+		to := slices.Clone(p.Targets[:len(p.Targets)-1])
 		for n := range s.Nodes() {
-			if n.State == metadata.Active && len(to) < len(p.Wish) && !slices.Contains(p.Wish, n.ID) {
+			if n.State == metadata.Active && len(to) < len(p.Targets) && !slices.Contains(p.Targets, n.ID) {
 				to = append(to, n.ID)
 			}
 		}

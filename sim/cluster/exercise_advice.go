@@ -41,7 +41,7 @@ func (x *exercise) tend() {
 // tendUnreplicated deletes the unreplicated topics that have lost a partition with its disk.
 func (x *exercise) tendUnreplicated() {
 	for _, p := range x.partitions() {
-		s := x.sites[p.Wish[0]-1]
+		s := x.sites[p.Targets[0]-1]
 		lost := p.Unreplicated && s.used && (!s.member || (s.Damage.Node && s.Serves()))
 		if b := x.book(p); lost && b != nil && x.leader(p.Group) == nil {
 			x.ledger.DeletesTopic(b.Topic)
@@ -146,10 +146,10 @@ func (x *exercise) recoverPartition(r *engine.Recovery) {
 		return
 	}
 	if r.Copy.Node == 0 {
-		if len(x.activeNodes(len(p.Wish))) < len(p.Wish) {
+		if len(x.activeNodes(len(p.Targets))) < len(p.Targets) {
 			x.lowerMinISR(r.Topic)
 		}
-		x.administer(metadata.Reassign{Moves: []metadata.Move{{Group: r.Group, Nodes: x.activeNodes(len(p.Wish))}}})
+		x.administer(metadata.Reassign{Moves: []metadata.Move{{Group: r.Group, Nodes: x.activeNodes(len(p.Targets))}}})
 		return
 	}
 	s := x.sites[r.Copy.Node-1]

@@ -280,7 +280,7 @@ func (x *exercise) alterTopic() {
 	t := x.topic()
 	c := metadata.AlterTopic{Name: t.Name, Set: []metadata.Setting{x.setting()}}
 	if x.draw.Chance(1, 3) { // the most that is allowed
-		c.Set[0] = metadata.Setting{Key: metadata.MinISR, Value: int64(len(x.state.Partition(t.Group(0)).Wish))}
+		c.Set[0] = metadata.Setting{Key: metadata.MinISR, Value: int64(len(x.state.Partition(t.Group(0)).Targets))}
 	}
 	if x.draw.Chance(1, 8) {
 		c.Unset = []metadata.Key{x.setting().Key}
@@ -306,7 +306,7 @@ func (x *exercise) reassign() {
 	for _, p := range some(x.draw, all, oneOf(x.draw, 1, len(all), len(all))) {
 		to := x.nodes(count)
 		if shrinks {
-			to = some(x.draw, p.Wish, 1+x.draw.Pick(2))
+			to = some(x.draw, p.Targets, 1+x.draw.Pick(2))
 		}
 		c.Moves = append(c.Moves, metadata.Move{Group: p.Group, Nodes: to})
 	}

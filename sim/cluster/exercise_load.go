@@ -196,7 +196,7 @@ func (x *exercise) unhealthy() string {
 // the damaged ones. For good, a partition may only lack a removed node that no other can replace, or what a static
 // cluster cannot copy, if its minISR refuses the deletion.
 func (x *exercise) shortOfCopies(p *metadata.Partition) bool {
-	removed := slices.ContainsFunc(p.Wish, func(id env.NodeID) bool { return !x.sites[id-1].member })
+	removed := slices.ContainsFunc(p.Targets, func(id env.NodeID) bool { return !x.sites[id-1].member })
 	if !x.saved {
 		return removed || x.book(p).Destroyed
 	}
@@ -204,7 +204,7 @@ func (x *exercise) shortOfCopies(p *metadata.Partition) bool {
 		s := leader.Status(p.Group)
 		return x.book(p).Destroyed && len(s.ISR) < s.MinISR
 	}
-	return removed && len(x.activeNodes(len(p.Wish))) < len(p.Wish)
+	return removed && len(x.activeNodes(len(p.Targets))) < len(p.Targets)
 }
 
 // incomplete says what a partition lacks, or returns "".
@@ -214,7 +214,7 @@ func (x *exercise) incomplete(p *metadata.Partition) string {
 		return "has no leader" + x.describeReplicas(p)
 	}
 	inSync := leader.Status(p.Group).ISR
-	if (p.Moving() || len(inSync) < len(p.Wish)) && !x.shortOfCopies(p) {
+	if (p.Moving() || len(inSync) < len(p.Targets)) && !x.shortOfCopies(p) {
 		return fmt.Sprintf("has only the nodes %v in sync", inSync) + x.describeReplicas(p)
 	}
 	return ""
@@ -225,7 +225,7 @@ func (x *exercise) describeReplicas(p *metadata.Partition) (why string) {
 	if x.survives(p) {
 		why = ", although the replica that is left must go on by itself"
 	}
-	why += fmt.Sprintf("; its target nodes are %v", p.Wish)
+	why += fmt.Sprintf("; its target nodes are %v", p.Targets)
 	for _, s := range x.members() {
 		if status := s.Status(p.Group); status.State != "" {
 			why += fmt.Sprintf("; node %d: %s %s%s", s.ID, status.State, status.Fenced, status.MoveWaits)

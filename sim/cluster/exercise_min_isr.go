@@ -85,7 +85,7 @@ func (x *exercise) checkMinISR() {
 			problem = fmt.Sprintf("topic %s has min.insync.replicas %d, but was given %v", t.Name, least, given)
 		}
 		x.found.Rule(judge.OracleMinISRKept, problem)
-		if n := len(p.Wish); int(least) <= n && int(least) > n/2+1 && !p.Moving() && !x.shortOfCopies(p) {
+		if n := len(p.Targets); int(least) <= n && int(least) > n/2+1 && !p.Moving() && !x.shortOfCopies(p) {
 			strict = p
 			stay = int(least) - 1
 		}
@@ -95,7 +95,7 @@ func (x *exercise) checkMinISR() {
 	}
 	leader := x.leader(strict.Group)
 	followers := slices.DeleteFunc(x.sitesOf(strict), func(s *site) bool { return s == leader })
-	x.stopNodes(Crash, followers[:len(strict.Wish)-stay]...)
+	x.stopNodes(Crash, followers[:len(strict.Targets)-stay]...)
 	// A write times out whatever the setting, as long as the stopped replicas count as in sync.
 	accepted := false
 	x.await(patience, func() bool {
@@ -105,7 +105,7 @@ func (x *exercise) checkMinISR() {
 		return accepted || shrunk
 	})
 	problem := ""
-	if p := x.state.Partition(strict.Group); accepted && p != nil && p.WishVersion == strict.WishVersion {
+	if p := x.state.Partition(strict.Group); accepted && p != nil && p.TargetsVersion == strict.TargetsVersion {
 		problem = fmt.Sprintf("%v acknowledges a record while only %d of its replicas run", x.book(strict), stay)
 	}
 	x.found.Rule(judge.OracleMinISRKept, problem)
@@ -113,7 +113,7 @@ func (x *exercise) checkMinISR() {
 
 // sitesOf returns the target nodes of a partition.
 func (x *exercise) sitesOf(p *metadata.Partition) (all []*site) {
-	for _, id := range p.Wish {
+	for _, id := range p.Targets {
 		all = append(all, x.sites[id-1])
 	}
 	return all

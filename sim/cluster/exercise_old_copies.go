@@ -90,7 +90,7 @@ func (x *exercise) forkHistory() {
 	x.administer(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: x.activeNodes(3)}}})
 	still := x.await(time.Second, func() bool { return x.state.MovingCount() == 0 })
 	p := x.state.Partition(g)
-	if !still || p == nil || len(p.Wish) != 3 || x.book(p) == nil || slices.ContainsFunc(x.members(), unfit) {
+	if !still || p == nil || len(p.Targets) != 3 || x.book(p) == nil || slices.ContainsFunc(x.members(), unfit) {
 		return
 	}
 	three := some(x.draw, x.sitesOf(p), 3)

@@ -44,7 +44,7 @@ func (x *exercise) layOut() {
 	for _, p := range x.partitions() {
 		least, _ := state.ConfigsOf(p).Get(metadata.MinISR)
 		spec := engine.Partition{Group: p.Group, Topic: x.book(p).Topic, Partition: p.Number, MinISR: int(least)}
-		for i, node := range p.Wish {
+		for i, node := range p.Targets {
 			spec.Replicas = append(spec.Replicas, engine.ReplicaInfo{Node: node, ID: env.ReplicaID(i + 1)})
 		}
 		x.topology.Partitions = append(x.topology.Partitions, spec)

@@ -26,7 +26,7 @@ func (t *tracker) addMetadataGroup() {
 	for i, h := range c.Hosts[:c.Schedule.Nodes] {
 		r := engine.ReplicaInfo{Node: h.ID, ID: env.ReplicaID(i + 1)}
 		c.topology.Metadata = append(c.topology.Metadata, r)
-		if i < control.Seats(c.Schedule.Nodes) {
+		if i < control.InitialVoters(c.Schedule.Nodes) {
 			g.Members = append(g.Members, &view.Replica{Group: g, Host: h, ID: r.ID})
 		} else {
 			g.Others = append(g.Others, &view.Replica{Group: g, Host: h, ID: r.ID})
@@ -77,8 +77,8 @@ func (t *tracker) configure(g *view.Group, s *metadata.State, p *metadata.Partit
 	c := t.c
 	before := slices.Clone(g.Targets)
 	g.Targets = g.Targets[:0]
-	g.TargetsVersion = p.WishVersion
-	for _, id := range p.Wish {
+	g.TargetsVersion = p.TargetsVersion
+	for _, id := range p.Targets {
 		g.Targets = append(g.Targets, c.Hosts[id-1])
 	}
 	if !slices.Equal(before, g.Targets) {

@@ -86,7 +86,7 @@ func TestNodesComeAndGo(t *testing.T) {
 			if p.Moving() {
 				return nil
 			}
-			all = append(all, p.Wish...)
+			all = append(all, p.Targets...)
 		}
 		return all
 	}

@@ -45,7 +45,7 @@ func (onlyProduces) AskController(_ metadata.Command, _ time.Duration, done func
 	done(static)
 }
 
-func (onlyProduces) Rehearse(metadata.Command) (*metadata.State, engine.AdminResponse) {
+func (onlyProduces) DryRun(metadata.Command) (*metadata.State, engine.AdminResponse) {
 	return nil, static
 }
 

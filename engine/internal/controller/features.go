@@ -129,13 +129,13 @@ func shrunkBy(cmd metadata.Command, s *metadata.State) (shrunk []*metadata.Parti
 	switch cmd := cmd.(type) {
 	case metadata.Reassign:
 		for _, move := range cmd.Moves {
-			if p := s.Partition(move.Group); p != nil && len(move.Nodes) < len(p.Wish) {
+			if p := s.Partition(move.Group); p != nil && len(move.Nodes) < len(p.Targets) {
 				shrunk = append(shrunk, p)
 			}
 		}
 	case metadata.CancelReassign:
 		for _, g := range cmd.Groups {
-			if p := s.Partition(g); p != nil && p.Moving() && len(p.Before) < len(p.Wish) {
+			if p := s.Partition(g); p != nil && p.Moving() && len(p.Before) < len(p.Targets) {
 				shrunk = append(shrunk, p)
 			}
 		}

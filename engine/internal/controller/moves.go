@@ -99,7 +99,7 @@ func (c *Controller) StateChanged(was, is *metadata.State) {
 	}
 	for p := range is.Partitions(t) {
 		before := was.Partition(p.Group)
-		if before != nil && len(p.Wish) < min(len(before.Wish), metadata.UsualFactor) {
+		if before != nil && len(p.Targets) < min(len(before.Targets), metadata.UsualFactor) {
 			c.planner.growFrom = c.env.Clock.Monotonic() + shrinkWithin
 		}
 	}

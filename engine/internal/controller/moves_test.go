@@ -62,7 +62,7 @@ func TestReplicasThatAnOperatorTookAwayReturnOnlyAfterAWhile(t *testing.T) {
 	g := c.state.Topic("states").Group(0)
 	one := []env.NodeID{1}
 	c.apply(metadata.Reassign{Moves: []metadata.Move{{Group: g, Nodes: one}}})
-	c.apply(metadata.Settled{Group: g, Nodes: one, ConfigIndex: 9, WishVersion: c.state.Partition(g).WishVersion})
+	c.apply(metadata.Settled{Group: g, Nodes: one, ConfigIndex: 9, TargetsVersion: c.state.Partition(g).TargetsVersion})
 	c.expectPlans(shrinkWithin-time.Second, 0, "while the operator may drain a node")
 	c.expectPlans(replanEvery, 1, "afterwards")
 }

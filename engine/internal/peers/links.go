@@ -12,11 +12,12 @@ const (
 	// brokenAfter is how long a link must be in doubt to count as broken. A node that returns connects to the others
 	// one by one, with pauses of up to a second.
 	brokenAfter = 3 * FrequentEvery
-	// mendedFor is how long a node gets no leadership back after its last broken link has begun to work. The time doubles
-	// with each relapse, at most mendedDoublings times, until the links have worked for relapseWithin.
-	mendedFor       = 10 * time.Second
-	mendedDoublings = 4
-	relapseWithin   = 10 * time.Minute
+	// dampingTime damps links that flap. It is how long a node gets no leadership back after its last broken link has
+	// begun to work. The time doubles with each relapse, at most dampingDoublings times, until the links have worked
+	// for relapseWithin.
+	dampingTime      = 10 * time.Second
+	dampingDoublings = 4
+	relapseWithin    = 10 * time.Minute
 )
 
 // links is what the last tick has concluded from all links together.
@@ -33,7 +34,7 @@ type links struct {
 	slowUntil time.Duration
 
 	troubled    bool
-	mendedUntil time.Duration
+	dampedUntil time.Duration
 	relapses    int
 }
 
@@ -178,7 +179,7 @@ func (t *Table) Tick(m Members, now time.Duration) {
 	l.noteTrouble(now, len(l.broken)+len(l.slow) > 0 || longCutOff)
 	if len(l.slow) > 0 {
 		l.wasSlow = len(l.slow)
-		l.slowUntil = l.mendedUntil
+		l.slowUntil = l.dampedUntil
 	}
 }
 
@@ -208,12 +209,12 @@ func (l *links) noteTrouble(now time.Duration, troubled bool) {
 	switch {
 	case !troubled:
 		return
-	case l.mendedUntil == 0 || now-l.mendedUntil > relapseWithin:
+	case l.dampedUntil == 0 || now-l.dampedUntil > relapseWithin:
 		l.relapses = 0
 	case relapse:
-		l.relapses = min(l.relapses+1, mendedDoublings)
+		l.relapses = min(l.relapses+1, dampingDoublings)
 	}
-	l.mendedUntil = now + mendedFor<<l.relapses
+	l.dampedUntil = now + dampingTime<<l.relapses
 }
 
 // HasKafkaPorts reports whether a node of the cluster serves Kafka clients.
@@ -243,8 +244,8 @@ func (t *Table) BadLinks(now time.Duration) int {
 	return len(l.broken)
 }
 
-// Mends reports whether the links of this node have failed so lately that it should get no leadership.
-func (t *Table) Mends(now time.Duration) bool { return now < t.links.mendedUntil }
+// FlapDamped reports whether the links of this node have failed so lately that it should get no leadership.
+func (t *Table) FlapDamped(now time.Duration) bool { return now < t.links.dampedUntil }
 
 // ExpectsFrequent reports whether a node may be told when it was last heard (announce.Frequent). In a cluster without
 // Kafka ports, earlier releases announce themselves so rarely that they would conclude that they are cut off. A node

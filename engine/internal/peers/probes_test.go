@@ -62,7 +62,7 @@ func TestASlowLinkIsProbedEverMoreRarelyAndCountsLonger(t *testing.T) {
 		}
 	}
 	c.probe(tick, tick)
-	if len(table.Slow()) > 0 || table.BadLinks(c.now) != 2 || table.BadLinks(c.now+mendedFor) != 0 {
+	if len(table.Slow()) > 0 || table.BadLinks(c.now) != 2 || table.BadLinks(c.now+dampingTime) != 0 {
 		t.Errorf("after a quick round, %v are slow, and %d links count as bad", table.Slow(), table.BadLinks(c.now))
 	}
 	c.run(time.Minute)

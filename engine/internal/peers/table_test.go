@@ -110,7 +110,7 @@ func (c *cluster) at(question func(env.NodeID, time.Duration) bool) func(env.Nod
 
 func (c *cluster) isCutOff(node env.NodeID) bool      { return c.tables[node].CutOff() }
 func (c *cluster) hasBrokenLink(node env.NodeID) bool { return len(c.tables[node].Broken()) > 0 }
-func (c *cluster) mends(node env.NodeID) bool         { return c.tables[node].Mends(c.now) }
+func (c *cluster) flapDamped(node env.NodeID) bool    { return c.tables[node].FlapDamped(c.now) }
 
 func nodes(ids ...env.NodeID) []env.NodeID { return ids }
 
@@ -156,12 +156,12 @@ func TestANodeThatFailsBeforeItHasConnectedBreaksNoLink(t *testing.T) {
 	c.tables[1] = New(c.tables[1].cfg)
 	c.run(1500 * time.Millisecond)
 	c.split(nodes(2), nodes(3), true)
-	if c.run(8 * time.Second); c.mends(1) {
+	if c.run(8 * time.Second); c.flapDamped(1) {
 		t.Error("node 1 has blamed its own link")
 	}
 }
 
-func TestALostAnnouncementOfAThirdNodeMendsNoLink(t *testing.T) {
+func TestALostAnnouncementOfAThirdNodeDampsNoLink(t *testing.T) {
 	c := newCluster(t, 3)
 	c.members.Nodes = nodes(3, 2, 1) // in this order, what node 3 says about node 2 is oldest
 	c.split(nodes(1), nodes(2), true)
@@ -192,14 +192,14 @@ func TestBothEndsNoticeALinkThatFailsInOneDirection(t *testing.T) {
 
 func TestEachRelapseDoublesTheTimeWithoutLeadership(t *testing.T) {
 	c := newCluster(t, 3)
-	for _, pause := range []time.Duration{mendedFor, 2 * mendedFor, 4 * mendedFor} {
+	for _, pause := range []time.Duration{dampingTime, 2 * dampingTime, 4 * dampingTime} {
 		c.split(nodes(1), nodes(2), true)
 		c.run(5 * time.Second)
 		c.split(nodes(1), nodes(2), false)
 		c.run(pause - time.Second)
-		c.want("mend before the end of the pause", c.mends, 1, 2)
+		c.want("are damped before the end of the pause", c.flapDamped, 1, 2)
 		c.run(3 * time.Second)
-		c.want("mend after it", c.mends)
+		c.want("are damped after it", c.flapDamped)
 	}
 }
 
@@ -312,7 +312,7 @@ func TestADoubtAboutALinkEndsWithTheOtherNode(t *testing.T) {
 		c.split(nodes(2), nodes(3), false)
 		c.run(500 * time.Millisecond)
 		c.split(nodes(2), nodes(1), false)
-		if c.run(2 * time.Second); c.mends(1) {
+		if c.run(2 * time.Second); c.flapDamped(1) {
 			t.Errorf("node 2 was down for %v, and node 1 has blamed its own link", down)
 		}
 	}

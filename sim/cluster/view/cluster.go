@@ -172,7 +172,8 @@ func (c *Cluster) Checked(g *Group) checker.Group {
 		out.MinISR = 0 // min ISR can change, so the judge puts the present value into the event of each acknowledgement
 	}
 	if g.IsMetadata {
-		for i := control.Seats(c.Schedule.Nodes); i < c.Schedule.Nodes; i++ { // their first ids are those of their nodes
+		// Their first ids are those of their nodes.
+		for i := control.InitialVoters(c.Schedule.Nodes); i < c.Schedule.Nodes; i++ {
 			out.Learners = append(out.Learners, uint64(i+1))
 		}
 	}

@@ -207,7 +207,7 @@ func SettingOf(s *metadata.State, p *metadata.Partition, k metadata.Key) int64 {
 	if !own {
 		least = s.Default(k).Value
 	}
-	replicas := len(p.Wish)
+	replicas := len(p.Targets)
 	if p.Moving() {
 		replicas = min(replicas, len(p.Before))
 	}

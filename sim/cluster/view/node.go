@@ -26,7 +26,7 @@ type Node struct {
 
 type reader interface {
 	Ready() bool
-	Mends() bool
+	FlapDamped() bool
 	KnowsCluster() bool
 	EveryNodeKnows(announce.Feature) bool
 	Check() error

@@ -9,11 +9,11 @@ import (
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
-// Seats returns how many voters the metadata group of a new cluster starts with. The parameter
+// InitialVoters returns how many voters the metadata group of a new cluster starts with. The parameter
 // `nodes` is the number of nodes with which the cluster starts. Each node stores the result when it
-// is formatted, and all nodes must store the same one. So Seats must return the same result in
-// every version of the program. Once the cluster runs, Home decides which nodes vote.
-func Seats(nodes int) int {
+// is formatted, and all nodes must store the same one. So InitialVoters must return the same result in
+// every version of the program. Once the cluster runs, MetadataTargets decides which nodes vote.
+func InitialVoters(nodes int) int {
 	switch {
 	case nodes >= 5:
 		return 5
@@ -32,11 +32,11 @@ func voterCount(nodes int) int {
 	if nodes == 2 {
 		return 1
 	}
-	return Seats(nodes)
+	return InitialVoters(nodes)
 }
 
-// homeNode is a node that Home may choose as a voter of the metadata group.
-type homeNode struct {
+// candidate is a node that MetadataTargets may choose as a voter of the metadata group.
+type candidate struct {
 	node       env.NodeID
 	rack       string
 	registered bool // if not, its rack is not known yet
@@ -44,19 +44,21 @@ type homeNode struct {
 	silent     bool
 }
 
-// Home decides which nodes should vote in the metadata group, and which should be learners.
+// MetadataTargets decides which nodes should vote in the metadata group, and which should be learners.
 //
 // A voter stays a voter, except in four cases: its node is draining or removed, there are too many
 // voters, its rack has at least two more voters than the rack of another node, or the node has been
 // silent for too long and another node can replace it. A silent voter without a replacement stays a voter.
 //
-// Some members may be on nodes that have not registered yet. Home treats the voters among them like
+// Some members may be on nodes that have not registered yet. MetadataTargets treats the voters among them like
 // all other voters, and the learners among them stay learners. LateNodes handles the nodes that are
 // neither registered nor members.
 //
 // A silent node does not become a member until it responds.
-func Home(s *metadata.State, members membership.State, silent func(env.NodeID) bool) (voters, learners []env.NodeID) {
-	var eligible []homeNode
+func MetadataTargets(
+	s *metadata.State, members membership.State, silent func(env.NodeID) bool,
+) (voters, learners []env.NodeID) {
+	var eligible []candidate
 	known := func(id env.NodeID) (votes, member bool) {
 		m, ok := members.OnNode(id)
 		return ok && !m.Learner, ok
@@ -66,7 +68,7 @@ func Home(s *metadata.State, members membership.State, silent func(env.NodeID) b
 			if m.Learner {
 				learners = append(learners, m.Node)
 			} else {
-				eligible = append(eligible, homeNode{node: m.Node, votes: true, silent: silent(m.Node)})
+				eligible = append(eligible, candidate{node: m.Node, votes: true, silent: silent(m.Node)})
 			}
 		}
 	}
@@ -74,7 +76,8 @@ func Home(s *metadata.State, members membership.State, silent func(env.NodeID) b
 		votes, _ := known(n.ID)
 		switch n.State {
 		case metadata.Active:
-			eligible = append(eligible, homeNode{node: n.ID, rack: n.Rack, registered: true, votes: votes, silent: silent(n.ID)})
+			eligible = append(eligible,
+				candidate{node: n.ID, rack: n.Rack, registered: true, votes: votes, silent: silent(n.ID)})
 		case metadata.Joining, metadata.Draining:
 			learners = append(learners, n.ID)
 		case metadata.Gone:
@@ -94,7 +97,7 @@ func Home(s *metadata.State, members membership.State, silent func(env.NodeID) b
 	return voters, learners
 }
 
-// LateNodes returns further learners for the metadata group, in addition to those that Home
+// LateNodes returns further learners for the metadata group, in addition to those that MetadataTargets
 // returns. They are nodes with which the cluster started, but they have not registered yet. They
 // are no longer members of the group either, because other nodes took their places as voters. Only
 // a member can register, so they must become members again.
@@ -110,7 +113,7 @@ func LateNodes(s *metadata.State, members membership.State, first []env.NodeID, 
 
 // choose returns the nodes that should vote. It prefers nodes that respond, then nodes that vote
 // now, then nodes in racks with the fewest voters.
-func choose(eligible []homeNode) (voters []env.NodeID) {
+func choose(eligible []candidate) (voters []env.NodeID) {
 	racks, count := map[string]int{}, 0
 	for _, one := range eligible {
 		// The number of voters depends on how many nodes could vote. A silent node that does not
@@ -137,7 +140,7 @@ func choose(eligible []homeNode) (voters []env.NodeID) {
 // spread replaces voters by nodes of other racks, so that the loss of a rack takes as few voters as possible.
 // The first voters of a cluster may all be in one rack, because their racks were not known then. The map
 // `racks` has the number of voters in each rack.
-func spread(eligible []homeNode, voters []env.NodeID, racks map[string]int) {
+func spread(eligible []candidate, voters []env.NodeID, racks map[string]int) {
 	for {
 		from, to := -1, -1
 		for i, one := range eligible {
@@ -159,7 +162,7 @@ func spread(eligible []homeNode, voters []env.NodeID, racks map[string]int) {
 	}
 }
 
-func (a *homeNode) before(b *homeNode, racks map[string]int) bool {
+func (a *candidate) before(b *candidate, racks map[string]int) bool {
 	if a.silent != b.silent {
 		return b.silent
 	}

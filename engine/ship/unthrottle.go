@@ -10,23 +10,23 @@ import (
 // The limits of bytes per second protect the clients from transfers. They have the opposite effect while a group cannot
 // commit without the replica that fetches a snapshot, so they are lifted for this time.
 
-// hurry says until when the snapshot of a group is exempt from the limits.
-type hurry struct {
+// exemption says until when the snapshot of a group is exempt from the limits.
+type exemption struct {
 	group env.GroupID
 	until time.Duration
 }
 
-// Hurry lifts Config.ReceiveBytes for the snapshot of a group, and Config.SendBytes on the nodes that send it. It lasts for
-// the given time, and 0 ends it. Meanwhile, the snapshot does not wait for those of other groups, unless Config.StagesAtOnce
-// of them are hurried, too. Each further call repeats requests whose answers are overdue.
-func (s *Ship) Hurry(g env.GroupID, d time.Duration) {
+// Unthrottle lifts Config.ReceiveBytes for the snapshot of a group, and Config.SendBytes on the nodes that send it.
+// It lasts for the given time, and 0 ends it. Meanwhile, the snapshot does not wait for those of other groups, unless
+// Config.StagesAtOnce of them are unthrottled, too. Each further call repeats requests whose answers are overdue.
+func (s *Ship) Unthrottle(g env.GroupID, d time.Duration) {
 	now := s.now()
-	was := s.hurries(g)
-	s.hurried = slices.DeleteFunc(s.hurried, func(h hurry) bool { return h.group == g || h.until <= now })
+	was := s.isUnthrottled(g)
+	s.unthrottled = slices.DeleteFunc(s.unthrottled, func(e exemption) bool { return e.group == g || e.until <= now })
 	if d <= 0 || s.closed {
 		return
 	}
-	s.hurried = append(s.hurried, hurry{g, now + d})
+	s.unthrottled = append(s.unthrottled, exemption{g, now + d})
 	for _, one := range s.downloads {
 		switch {
 		case one.group != g || !one.x.urgent():
@@ -38,12 +38,14 @@ func (s *Ship) Hurry(g env.GroupID, d time.Duration) {
 	}
 }
 
-func (s *Ship) hurries(g env.GroupID) bool {
-	return slices.ContainsFunc(s.hurried, func(h hurry) bool { return h.group == g && s.now() < h.until })
+func (s *Ship) isUnthrottled(g env.GroupID) bool {
+	return slices.ContainsFunc(s.unthrottled, func(e exemption) bool { return e.group == g && s.now() < e.until })
 }
 
 // urgent reports whether the limits of bytes per second are lifted for the transfer.
-func (x *transfer) urgent() bool { return x.at.only == "" && !x.clearOnly && x.s.hurries(x.group) }
+func (x *transfer) urgent() bool {
+	return x.at.only == "" && !x.clearOnly && x.s.isUnthrottled(x.group)
+}
 
 // allowedAt returns when a piece of this length may be requested.
 func (d *download) allowedAt(count int) time.Duration {

@@ -7,19 +7,20 @@ import (
 	"github.com/lockstep-log/lockstep/diskmodel"
 )
 
-// hurryUntilDone calls Hurry on node 1 as often as a leader's ticks would, and returns how long the transfer went on.
-func (w *world) hurryUntilDone(o *outcome) time.Duration {
+// unthrottleUntilDone calls Unthrottle on node 1 as often as a leader's ticks would, and returns how long the
+// transfer went on.
+func (w *world) unthrottleUntilDone(o *outcome) time.Duration {
 	begin := w.k.Now()
 	p := w.host(1).p
 	for o.done == 0 && time.Duration(w.k.Now()-begin) < time.Minute {
-		p.Do(func() { p.ship.Hurry(group, time.Hour) })
+		p.Do(func() { p.ship.Unthrottle(group, time.Hour) })
 		w.pass(small.ChunkTimeout / 40)
 	}
 	return time.Duration(w.k.Now() - begin)
 }
 
 // The leader crashes, so the download turns to a node without power. Then the leader is back.
-func TestAHurriedSnapshotReturnsToItsLeader(t *testing.T) {
+func TestAnUnthrottledSnapshotReturnsToItsLeader(t *testing.T) {
 	w := newWorld(t, 42, 3, small)
 	files := randomFiles(42, 3000)
 	w.replicate(files)
@@ -29,7 +30,7 @@ func TestAHurriedSnapshotReturnsToItsLeader(t *testing.T) {
 	w.host(2).crash(false, diskmodel.LoseAll)
 	w.until(func() bool { return w.host(1).p.ship.Stats().Switched > 0 })
 	w.host(2).boot()
-	if took := w.hurryUntilDone(o); took > small.ChunkTimeout {
+	if took := w.unthrottleUntilDone(o); took > small.ChunkTimeout {
 		t.Errorf("the rest of the snapshot took %v", took)
 	}
 	w.check(o, files)
@@ -43,7 +44,7 @@ func TestRemindersBecomeRare(t *testing.T) {
 		w.host(2).crash(true, diskmodel.LoseAll)
 		o := w.stage(ref, nil)
 		if remind {
-			w.hurryUntilDone(o)
+			w.unthrottleUntilDone(o)
 		}
 		w.until(func() bool { return o.done > 0 })
 		return len(w.host(1).asked)

@@ -14,17 +14,17 @@ import (
 
 // Raft lets any replica with a complete log win an election, but a leader is of no use to clients that cannot find it,
 // nor to a follower that it cannot reach. So a leader hands over to an in-sync replica whose node has a better
-// standing, and never of its own accord to one with a worse standing. Leadership thus moves in one direction only while
+// priority, and never of its own accord to one with a worse priority. Leadership thus moves in one direction only while
 // the faults stay the same.
 
-// standing says how well a node is placed to lead. Lower values are better, and those between the constants count the
-// node's broken links.
-type standing uint64
+// leaderPriority says how well a node is placed to lead. Lower values are better, and those between the constants
+// count the node's broken links.
+type leaderPriority uint64
 
 const (
-	standingGood       standing = 0
-	standingUnfindable standing = math.MaxUint32
-	standingStops      standing = standingUnfindable + 1
+	priorityBest       leaderPriority = 0
+	priorityUnfindable leaderPriority = math.MaxUint32
+	priorityStopping   leaderPriority = priorityUnfindable + 1
 )
 
 // findableWithin is how long a leader that clients cannot find keeps its partitions, although they can find another node.
@@ -35,56 +35,58 @@ const findableWithin = 2 * peers.FrequentEvery
 // up to 10 s between attempts (reconnect.backoff.max.ms), even if it learns meanwhile that the node leads its partition.
 const redialedWithin = 11 * time.Second
 
-// handing is the state of yieldLeadership.
-type handing struct {
-	worseSince time.Duration // since when another node has a better standing; 0 if none has
+// leaderTransfers is the state of yieldLeadership.
+type leaderTransfers struct {
+	worseSince time.Duration // since when another node has a better priority; 0 if none has
 	next       time.Duration
 	probes     periodic.Due // when probeLinks next looks at the partitions
 }
 
-// standingOf returns the standing of a node for a partition of a topic, or else for the metadata group. Clients need not
-// find the controller, because each node passes their requests on.
-func (n *Node) standingOf(node env.NodeID, forClients bool) standing {
+// priorityOf returns the priority of a node for a partition of a topic, or else for the metadata group. Clients need
+// not find the controller, because each node passes their requests on.
+func (n *Node) priorityOf(node env.NodeID, forClients bool) leaderPriority {
 	s := n.peers.Service(node)
 	if node == n.cfg.Node {
 		s = &n.announcing.told
 	}
 	switch {
 	case s.Has(announce.Stopping), node != n.cfg.Node && n.isGone(node):
-		return standingStops
+		return priorityStopping
 	case s.Has(announce.CutOff), node != n.cfg.Node && n.peers.Note(node) == nil:
-		return standingUnfindable
+		return priorityUnfindable
 	case forClients && (s.Has(announce.PortClosed|announce.Hidden) || n.peers.IsHidden(node, n.env.Clock.Monotonic())):
-		return standingUnfindable
+		return priorityUnfindable
 	case s == nil:
-		return standingGood
+		return priorityBest
 	}
-	return min(standing(s.BrokenLinks), standingUnfindable)
+	return min(leaderPriority(s.BrokenLinks), priorityUnfindable)
 }
 
-func (p *partition) standingOf(node env.NodeID) standing {
-	return p.node.standingOf(node, !p.isMetadata())
+func (p *partition) priorityOf(node env.NodeID) leaderPriority {
+	return p.node.priorityOf(node, !p.isMetadata())
 }
 
-func (p *partition) isMetadata() bool { return p.node.managed != nil && p == p.node.managed.home }
+func (p *partition) isMetadata() bool { return p.node.managed != nil && p == p.node.managed.metadata }
 
-// shuns is replica.Config.Shuns.
-func (p *partition) shuns(node env.NodeID) bool { return p.standingOf(node) >= standingUnfindable }
+// lowPriority is replica.Config.LowPriority.
+func (p *partition) lowPriority(node env.NodeID) bool {
+	return p.priorityOf(node) >= priorityUnfindable
+}
 
 // servesAsWell reports whether clients would lose nothing if another node led the partition instead of this one.
 func (p *partition) servesAsWell(node env.NodeID) bool {
-	return p.standingOf(node) <= p.standingOf(p.node.cfg.Node)
+	return p.priorityOf(node) <= p.priorityOf(p.node.cfg.Node)
 }
 
 // transferAway hands over the leadership of a partition that this node cannot keep. It chooses among the nodes with the
-// best standing, except for those that stop, and those for which avoid returns true. Nodes that have only just returned
+// best priority, except for those that stop, and those for which avoid returns true. Nodes that have only just returned
 // come last. It never hides a leader that clients can find.
 func (p *partition) transferAway(avoid func(env.NodeID) bool) {
 	best := p.bestSuccessor(avoid)
-	if best == standingStops || (best == standingUnfindable && p.standingOf(p.node.cfg.Node) < standingUnfindable) {
+	if best == priorityStopping || (best == priorityUnfindable && p.priorityOf(p.node.cfg.Node) < priorityUnfindable) {
 		return
 	}
-	worse := func(node env.NodeID) bool { return avoid(node) || p.standingOf(node) > best }
+	worse := func(node env.NodeID) bool { return avoid(node) || p.priorityOf(node) > best }
 	worseOrNew := func(node env.NodeID) bool {
 		return worse(node) || p.node.peers.Service(node).Has(announce.Returning)
 	}
@@ -95,48 +97,49 @@ func (p *partition) transferAway(avoid func(env.NodeID) bool) {
 	}
 }
 
-// bestSuccessor returns the best standing among the nodes that can take over the partition, or standingStops if none can.
-func (p *partition) bestSuccessor(avoid func(env.NodeID) bool) standing {
-	best := standingStops
+// bestSuccessor returns the best priority among the nodes that can take over the partition, or priorityStopping if
+// none can.
+func (p *partition) bestSuccessor(avoid func(env.NodeID) bool) leaderPriority {
+	best := priorityStopping
 	for node := range p.replica.Successors() {
 		if !avoid(node) {
-			best = min(best, p.standingOf(node))
+			best = min(best, p.priorityOf(node))
 		}
 	}
 	return best
 }
 
-// yieldLeadership hands over each partition that a node with a better standing can lead. It is called at each tick.
+// yieldLeadership hands over each partition that a node with a better priority can lead. It is called at each tick.
 func (n *Node) yieldLeadership(now time.Duration) {
-	h := &n.handing
-	if n.readiness.State() >= readiness.Removed || !n.othersStandBetter(now) {
-		h.worseSince = 0
+	t := &n.leaderTransfers
+	if n.readiness.State() >= readiness.Removed || !n.othersHavePriority(now) {
+		t.worseSince = 0
 		return
 	}
-	if h.worseSince == 0 {
-		h.worseSince = now
+	if t.worseSince == 0 {
+		t.worseSince = now
 	}
-	if now < h.next || (n.peers.BadLinks(now) == 0 && now-h.worseSince < findableWithin) {
+	if now < t.next || (n.peers.BadLinks(now) == 0 && now-t.worseSince < findableWithin) {
 		return
 	}
-	h.next = now + peers.FrequentEvery/2
+	t.next = now + peers.FrequentEvery/2
 	left := max(n.cfg.LeadersAtOnce, 1)
 	for _, p := range n.replicated {
 		if now < p.leadership.transferUntil || p.leader() != n.cfg.Node {
 			continue
 		}
-		own := p.standingOf(n.cfg.Node)
-		unfit := func(node env.NodeID) bool { return !p.isWorthATransfer(node, own >= standingUnfindable) }
+		own := p.priorityOf(n.cfg.Node)
+		unfit := func(node env.NodeID) bool { return !p.isWorthATransfer(node, own >= priorityUnfindable) }
 		stuck := p.hasSlowLink() && p.replica.HeldUp(heldUpAfter) // it may never have committed an entry of its term
 		// Clients can use a leader with a broken link, so its partitions move at a pace that they do not notice.
-		urgent := own >= standingUnfindable
+		urgent := own >= priorityUnfindable
 		if p.leads() && ((left > 0 && !urgent) || (urgent && !stuck)) && p.bestSuccessor(unfit) < own {
 			p.beganTransfer(now)
 			p.transferAway(unfit)
 			left--
 		} else if stuck {
 			p.beganTransfer(now)
-			p.replica.GiveWay(func(node env.NodeID) bool { return p.standingOf(node) >= own || n.isFull(node) })
+			p.replica.GiveWay(func(node env.NodeID) bool { return p.priorityOf(node) >= own || n.isFull(node) })
 		}
 	}
 }
@@ -163,14 +166,14 @@ func (p *partition) isWorthATransfer(node env.NodeID, urgent bool) bool {
 	return quick && (p.isMetadata() || !n.peers.Service(node).Has(announce.Returning))
 }
 
-func (n *Node) othersStandBetter(now time.Duration) bool {
+func (n *Node) othersHavePriority(now time.Duration) bool {
 	for _, forClients := range [...]bool{true, false} {
-		own := n.standingOf(n.cfg.Node, forClients)
-		if own == standingGood {
+		own := n.priorityOf(n.cfg.Node, forClients)
+		if own == priorityBest {
 			return false
 		}
 		for _, other := range n.nodes() {
-			if n.peers.FramesGoBothWays(other.ID, now) && n.standingOf(other.ID, forClients) < own {
+			if n.peers.FramesGoBothWays(other.ID, now) && n.priorityOf(other.ID, forClients) < own {
 				return true
 			}
 		}
@@ -178,5 +181,5 @@ func (n *Node) othersStandBetter(now time.Duration) bool {
 	return false
 }
 
-// Mends reports whether the links of this node have failed so lately that other nodes return no leadership to it.
-func (n *Node) Mends() bool { return n.peers.Mends(n.env.Clock.Monotonic()) }
+// FlapDamped reports whether the links of this node have failed so lately that other nodes return no leadership to it.
+func (n *Node) FlapDamped() bool { return n.peers.FlapDamped(n.env.Clock.Monotonic()) }

@@ -20,7 +20,7 @@ func (r *Replica) watchCommits(now time.Duration) {
 		*w = commitWait{commit: r.commit, since: now}
 	}
 	for i := range r.sendings {
-		r.tellHurry(&r.sendings[i])
+		r.tellUnthrottle(&r.sendings[i])
 	}
 }
 
@@ -43,23 +43,23 @@ func (r *Replica) commitsWaitFor(id env.ReplicaID) bool {
 	return slices.Contains(voters, id)
 }
 
-// tellHurry sends a notice while commits wait for a snapshot, and one more when that has ended.
-func (r *Replica) tellHurry(one *sending) {
+// tellUnthrottle sends a notice while commits wait for a snapshot, and one more when that has ended.
+func (r *Replica) tellUnthrottle(one *sending) {
 	waits := r.commitsWaitFor(one.to)
-	if node := r.nodeOf(one.to); (waits || one.hurried) && node != 0 {
+	if node := r.nodeOf(one.to); (waits || one.unthrottled) && node != 0 {
 		r.sendControl(node, &wire.Unthrottle{From: r.cfg.Self, To: one.to, Term: r.term, Urgent: waits})
 	}
-	one.hurried = waits
+	one.unthrottled = waits
 }
 
-// hurry handles a leader's notice. If the next one does not come, the notice expires.
-func (r *Replica) hurry(o *wire.Unthrottle) {
-	if r.cfg.Hurry == nil || o.To != r.cfg.Self || o.Term < r.term {
+// unthrottle handles a leader's notice. If the next one does not come, the notice expires.
+func (r *Replica) unthrottle(o *wire.Unthrottle) {
+	if r.cfg.Unthrottle == nil || o.To != r.cfg.Self || o.Term < r.term {
 		return
 	}
 	if o.Urgent {
-		r.cfg.Hurry(2 * r.electionTimeout())
+		r.cfg.Unthrottle(2 * r.electionTimeout())
 	} else {
-		r.cfg.Hurry(0)
+		r.cfg.Unthrottle(0)
 	}
 }
