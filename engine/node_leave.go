@@ -52,9 +52,9 @@ func (n *Node) staysInSync(p *partition) bool {
 	})
 }
 
-// leaveInSyncSets waits until this node is in no in-sync set whose leader will remove it. A leader of an earlier release
-// removes it only once it lags. The node may still get leadership from others that did not know yet that it stops. It
-// passes that on, unless its earlier transfers have failed.
+// leaveInSyncSets waits until this node is in no in-sync set whose leader will remove it. The node may still get
+// leadership from others that did not know yet that it stops. It passes that on, unless its earlier transfers have
+// failed.
 func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 	n.awaitPartitions(t, leaveWithin, func(p *partition) bool {
 		now := n.env.Clock.Monotonic()
@@ -64,8 +64,6 @@ func (n *Node) leaveInSyncSets(t *env.Task, handedOver bool) {
 			return false
 		case leader == n.cfg.Node:
 			return handedOver && n.handsOver(p) && (!p.leads() || now < p.leadership.transferUntil)
-		case n.peers.Note(leader) != nil && n.peers.Service(leader) == nil: // an earlier release
-			return false
 		case n.readiness.Uptime() < leaveWithin: // the node may not have heard the others yet
 			return n.staysInSync(p)
 		case leader == 0:

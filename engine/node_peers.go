@@ -93,18 +93,15 @@ func (n *Node) peerRestarted(node env.NodeID) {
 	}
 }
 
-// receiveStatus handles the message in which a node announces itself. Nodes of the first release send no note in it.
+// receiveStatus handles the message in which a node announces itself.
 func (n *Node) receiveStatus(from env.NodeID, o *wire.NodeStatus) {
-	status := peers.Status{DiskFull: o.DiskFull}
-	if len(o.Note) > 0 {
-		note, err := announce.Decode(o.Note)
-		if err != nil {
-			n.drop(drops.MessageMalformed, from)
-			return
-		}
-		status.Note = &note
-		n.rollback.Hear(note.Progress)
+	note, err := announce.Decode(o.Note)
+	if err != nil {
+		n.drop(drops.MessageMalformed, from)
+		return
 	}
+	n.rollback.Hear(note.Progress)
+	status := peers.Status{Note: &note, DiskFull: o.DiskFull}
 	news := n.peers.Announced(from, status, n.members(), n.env.Clock.Monotonic())
 	if news.Settings {
 		n.compareSettings()

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -57,9 +56,9 @@ func (n *Node) receiveProbe(from env.NodeID, o *wire.Probe) {
 	step := o.Step
 	node := o.Node
 	switch {
-	case step == wire.ProbeAsk && n.peers.Knows(node, announce.Links):
+	case step == wire.ProbeAsk && n.peers.HasAnnounced(node):
 		n.sendPadding(node, o.ID, from)
-	case step == wire.ProbePadding && n.peers.Knows(node, announce.Links):
+	case step == wire.ProbePadding && n.peers.HasAnnounced(node):
 		n.Send(node, wire.Message{Control: &wire.Probe{Step: wire.ProbeArrived, ID: o.ID, Node: from}})
 		if node == from {
 			n.Send(node, wire.Message{Control: &wire.Probe{Step: wire.ProbeEcho, ID: o.ID, Node: from}})

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quiet"
@@ -440,20 +439,6 @@ func TestANodeThatStopsBeforeItKnowsALeaderLeavesTheInSyncSets(t *testing.T) {
 	if leader.inSyncSetsWith(h) > 0 {
 		t.Error("the node has stopped, but is still in the set")
 	}
-}
-
-func TestANodeThatHasJustStartedDoesNotWaitForALeaderOfAnEarlierRelease(t *testing.T) {
-	w := newWorld(t, 3, func(c *engine.Config) { c.ISRLag = time.Minute })
-	w.formatAndStart()
-	leader := w.leader()
-	h := w.nodes[leader.id%3]
-	w.sleep(3 * time.Second)
-	w.changeNotes(leader.id, func(note *announce.Note) { note.Service = nil })
-	h.restart()
-	w.until(func() bool { return h.node.Ready() && h.partition("t").Leader == leader.id }, "contact with the leader")
-	w.sleep(500 * time.Millisecond)
-	w.net.Cut(netmodel.Addr(h.id), netmodel.Addr(leader.id)) // so that the leader ignores the stop, as a release does
-	h.stopsWithin(t, time.Second)
 }
 
 // TestStopsKeepTheMinimumOfInSyncReplicas stops one node after the other, down to the last one.

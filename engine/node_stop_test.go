@@ -401,7 +401,7 @@ func TestStopInsideTheLastAnswerOfADeposedLeader(t *testing.T) {
 	// committed.
 	commit := probe.Messages[0].Raft.Entries[0].GetIndex()
 	probe.Messages[0].Raft.Commit = &commit
-	// The new leader seems to run the first release, so the node ends at once instead of leaving the in-sync set.
+	// The new leader seems to announce no service, so the node ends at once instead of leaving the in-sync set.
 	probe.Messages = slices.Insert(probe.Messages, 0, wire.Message{Control: &wire.NodeStatus{}})
 	applied := l.traced(env.EventApply)
 	l.do(func() { l.node.Receive(probe.From, env.Append, wire.AppendFrame(nil, &probe)) })

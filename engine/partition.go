@@ -107,7 +107,7 @@ func (p *partition) buildReplica(self env.ReplicaID) {
 		SnapshotTimeout: n.cfg.SnapshotTimeout, Space: p.hasSpace, SlowDisk: p.slowDisk,
 		Accepts: p.roomFor, Fills: p.fills, Begun: n.Begun,
 		MaxMessageBytes: min(int64(n.cfg.FrameBytes), 2*n.cfg.Journal.FileBytes), Recycle: n.commands.give,
-		Compares: n.compares, DigestTime: n.digestTime, Stopped: p.differs, Dropped: &n.dropped,
+		Announced: n.peers.HasAnnounced, DigestTime: n.digestTime, Stopped: p.differs, Dropped: &n.dropped,
 		Leaving: n.peers.Leaving, LowPriority: p.lowPriority,
 		Unthrottle: func(d time.Duration) { n.ship.Unthrottle(p.spec.Group, d) },
 	}

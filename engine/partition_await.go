@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -22,7 +21,7 @@ type indexWait struct {
 	done     func(ProposeResponse)
 }
 
-// awaitStep is how precise the timeout of AwaitIndex is, and how often it asks a leader of an earlier release.
+// awaitStep is how precise the timeout of AwaitIndex is.
 const awaitStep = 100 * time.Millisecond
 
 // Serves reports whether this node has a replica of the group that has recovered its state, and is in service.
@@ -40,10 +39,6 @@ func (n *Node) AwaitIndex(g env.GroupID, index uint64, timeout time.Duration, do
 		return
 	}
 	if n.forwarder.joinAwait(g, index, done) {
-		return
-	}
-	if leader := n.peers.Note(n.forwarder.leaderOf(g)); leader != nil && !leader.Features.Has(announce.Waits) {
-		n.env.Clock.AfterFunc(awaitStep, func() { n.ReadIndex(g, timeout, done) })
 		return
 	}
 	data := binary.AppendUvarint(nil, index)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -40,11 +39,6 @@ func (n *Node) Differences() (all []Difference) {
 		}
 	}
 	return all
-}
-
-// compares reports whether a node has announced its features, and whether it compares replicas.
-func (n *Node) compares(node env.NodeID) (knows, announced bool) {
-	return n.hasFeature(node, announce.Comparison)
 }
 
 // digestTime returns how long the last digests of all replicas on this node took together.

@@ -330,31 +330,6 @@ func TestAStoppedLogKeepsItsOldRecords(t *testing.T) {
 	w.until(func() bool { return w.nodes[0].statusOf("t", 0).LogStart == 1 }, "retention after the choice")
 }
 
-func TestReplicasAreComparedOnceAllTheirNodesKnowIt(t *testing.T) {
-	w := newWorld(t, 3, quiescing)
-	w.withoutFeature(3, announce.Comparison)
-	w.watch = func(from, to env.NodeID, _ env.Lane, b []byte) {
-		frame, _ := wire.Decode(b)
-		if to == 3 && slices.ContainsFunc(frame.Messages, isComparison) {
-			t.Errorf("node %d sends a comparison to the old node", from)
-		}
-	}
-	w.formatAndStart()
-	if w.leader().id == 3 {
-		w.nodes[2].do(func() { w.nodes[2].node.TransferLeader("t", 0, 1, func(engine.Code) {}) })
-	}
-	w.sleep(5 * time.Second)
-	w.forge(1)
-	w.sleep(20 * time.Second)
-	if !w.isWhole() || !w.nodes[0].node.Replica(1).Quiescent() {
-		t.Fatalf("with an old node, the group must serve and quiesce: %s", w.states())
-	}
-	w.watch, w.rewrite = nil, nil
-	w.nodes[2].crash()
-	w.nodes[2].start()
-	w.awaitDiffers(w.nodes...)
-}
-
 // goesOn is a log that does not stop when its replicas differ. Its digest takes some time, and adds `salt`.
 type goesOn struct {
 	*wal.Log

@@ -3,7 +3,6 @@ package engine
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
 )
@@ -18,16 +17,10 @@ type hold struct {
 // until this node calls FetchState or the timeout has passed. So a node can fetch the states of several groups
 // as they were at one moment.
 //
-// The index may still grow: by commands that were under way, by entries of the engine, under a new leader, or while
-// a node runs a program that knows no holds. So the caller has to compare it with the index of the fetched state.
+// The index may still grow: by commands that were under way, by entries of the engine, or under a new leader.
+// So the caller has to compare it with the index of the fetched state.
 func (n *Node) Hold(g env.GroupID, timeout time.Duration, done func(ProposeResponse)) {
-	kind := wire.Hold
-	if leader := n.forwarder.leaderOf(g); leader != n.cfg.Node {
-		if !n.peers.Knows(leader, announce.Waits) {
-			kind = wire.Command
-		}
-	}
-	n.forwarder.request(g, wire.Request{Kind: kind, Timeout: timeout}, done)
+	n.forwarder.request(g, wire.Request{Kind: wire.Hold, Timeout: timeout}, done)
 }
 
 // held reports whether commands have to wait.

@@ -61,6 +61,5 @@
 // and 9. So a later version may add fields and extend these three, and every version can read the
 // fields that it supports.
 //
-// A note is the data of the control message node-status (package wire). Nodes of the first release
-// send that message without data, and ignore the data that they receive.
+// A note is the data of the control message node-status (package wire).
 package announce

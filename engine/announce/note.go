@@ -120,7 +120,7 @@ type Note struct {
 	Listeners []Listener
 	// DiskStalls means that the sender's disk has completed none of its pending operations for a while.
 	DiskStalls bool
-	// Service is nil if the sender runs an earlier release.
+	// Service is nil only in a note that no node has sent.
 	Service *Service
 	// Relayed has the addresses of nodes that the sender hears, and the receiver does not.
 	Relayed []Relayed

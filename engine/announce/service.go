@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/varints"
 )
 
-// Service says how well the sender can serve clients. Earlier releases do not announce it.
+// Service says how well the sender can serve clients.
 type Service struct {
 	Flags ServiceFlags
 	// BrokenLinks is the number of nodes that run, but with which the sender has no contact, or to which

@@ -77,22 +77,12 @@ func (r *Replica) comparing() *comparison {
 	return c
 }
 
-// compares reports whether the replicas of this group are compared. They are not while a member is
-// on a node of an earlier release, which would neither answer nor stop.
-func (r *Replica) compares() bool {
-	if r.comparison.machine == nil || r.cfg.Compares == nil {
-		return false
-	}
-	return !slices.ContainsFunc(r.members.Members, func(m membership.Member) bool {
-		knows, announced := r.cfg.Compares(m.Node)
-		return announced && !knows
-	})
-}
+// compares reports whether the replicas of this group are compared.
+func (r *Replica) compares() bool { return r.comparison.machine != nil && r.cfg.Announced != nil }
 
-// mayAsk reports whether a member is another replica whose node understands comparisons.
+// mayAsk reports whether a member is another replica whose node has announced itself.
 func (r *Replica) mayAsk(m membership.Member) bool {
-	knows, _ := r.cfg.Compares(m.Node)
-	return knows && m.ID != r.cfg.Self
+	return r.cfg.Announced(m.Node) && m.ID != r.cfg.Self
 }
 
 // questionTo returns the comparison with a member, or nil if there has been none in this term.

@@ -166,9 +166,9 @@ type Config struct {
 	// refers to the buffer any more. Some buffers are left to the garbage collector instead, for
 	// example those of commands that did not reach raft. Recycle may be nil.
 	Recycle func(data []byte)
-	// Compares reports whether another node has announced its features, and whether it knows
-	// wire.DigestRequest. If Compares is nil, the replica is not compared.
-	Compares func(env.NodeID) (knows, announced bool)
+	// Announced reports whether another node has announced itself since it last started. If Announced is nil, the
+	// replica is not compared.
+	Announced func(env.NodeID) bool
 	// DigestTime returns the sum of Replica.DigestTime over the replicas of this node. It may be nil.
 	DigestTime func() time.Duration
 	// Stopped is called when the replica has stopped because of a difference, also within Recover.

@@ -176,7 +176,7 @@ func (r *Replica) TickStopped(others func() []env.NodeID) {
 		r.Checkpoint(func(err error) { r.stop.saved = err == nil })
 	}
 	for _, node := range others() {
-		if knows, _ := r.cfg.Compares(node); knows {
+		if r.cfg.Announced(node) {
 			r.sendControl(node, &wire.Diverged{From: r.cfg.Self, Term: r.term, Reason: []byte(r.stop.why)})
 		}
 	}

@@ -24,7 +24,6 @@ type peerFile struct {
 	name    string
 	log     *slog.Logger
 	unsaved atomic.Pointer[replicated.Schemas]
-	warn    sync.Once
 	started atomic.Bool // Start has succeeded; a program that it refuses must not be taken for that of other nodes
 
 	mu     sync.Mutex // held while the file is written
@@ -47,16 +46,7 @@ func openPeerFile(cfg *Config, schema string) *peerFile {
 
 // review saves what the other nodes have announced.
 func (f *peerFile) review(n *adapter.Node) {
-	n.Do(func(e *engine.Node) {
-		f.Review(e)
-		for peer := range e.PeerPrograms {
-			if peer.Heard && peer.Program == "" {
-				f.warn.Do(func() {
-					f.log.Warn("a node has an older version of Lockstep, which does not say what commands it can read; use no new fields of commands until it is updated", "node", peer.Node)
-				})
-			}
-		}
-	})
+	n.Do(func(e *engine.Node) { f.Review(e) })
 	f.save(false)
 }
 

@@ -50,11 +50,6 @@ func (a *announcement) current() *announce.Note {
 
 // replace stores a note, and reports whether its settings differ from the earlier ones.
 func (a *announcement) replace(note *announce.Note, now time.Duration) (changed bool) {
-	if note == nil {
-		changed = a.note != nil
-		*a = announcement{}
-		return changed
-	}
 	changed = a.note == nil || !slices.Equal(a.note.Settings, note.Settings)
 	a.note = note
 	a.earlier = false
@@ -69,7 +64,7 @@ func (a *announcement) replace(note *announce.Note, now time.Duration) (changed 
 
 // Status is what a node says about itself in an announcement.
 type Status struct {
-	Note     *announce.Note // nil if the node runs the first release; the table keeps it
+	Note     *announce.Note // the table keeps it
 	DiskFull bool
 }
 
@@ -90,15 +85,13 @@ func (t *Table) Announced(from env.NodeID, s Status, m Members, now time.Duratio
 	p.link.deaf = false
 	member := slices.Contains(m.Nodes, from)
 	if member {
-		news.First = s.Note != nil && p.announcement.current() == nil
+		news.First = p.announcement.current() == nil
 		news.Settings = p.announcement.replace(s.Note, now)
-	}
-	if member && s.Note != nil {
 		t.offline.learn(s.Note, now)
 		t.learnLinks(p, s.Note, m, now)
 	}
 	// A node that was removed by force may be in sync until its replicas are replaced.
-	leaves := s.Note != nil && s.Note.Service.Has(announce.Leaving) && (member || slices.Contains(m.Removed, from))
+	leaves := s.Note.Service.Has(announce.Leaving) && (member || slices.Contains(m.Removed, from))
 	news.Leaves = leaves && !slices.Contains(t.leaving, from)
 	t.setLeaving(from, leaves)
 	return news
@@ -119,6 +112,9 @@ func (t *Table) Leaving() []env.NodeID { return t.leaving }
 
 // Note returns the newest announcement of a node, or nil if it has made none since it last started.
 func (t *Table) Note(node env.NodeID) *announce.Note { return t.of(node).announcement.current() }
+
+// HasAnnounced reports whether a node has announced itself since it last started.
+func (t *Table) HasAnnounced(node env.NodeID) bool { return t.Note(node) != nil }
 
 // Notes yields the newest announcement of each node, by ascending id. For a node that has restarted since, it has only
 // the settings.

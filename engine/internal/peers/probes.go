@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -97,7 +96,7 @@ func (t *Table) DueProbes(heldUp bool, bytes int, m Members, now time.Duration) 
 func (t *Table) beginRound(m Members, now time.Duration) (probes []Probe) {
 	var able []env.NodeID
 	for _, node := range m.Nodes {
-		if node != t.cfg.Self && t.FramesGoBothWays(node, now) && t.Knows(node, announce.Links) {
+		if node != t.cfg.Self && t.FramesGoBothWays(node, now) && t.HasAnnounced(node) {
 			able = append(able, node)
 		}
 	}
