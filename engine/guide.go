@@ -71,12 +71,6 @@ func (g *Guide) Hears(node env.NodeID) bool {
 	return node == g.view.Self || g.view.Peers.FramesArrive(node, g.view.Now())
 }
 
-// hosts reports whether this node has a replica of a Raft group.
-func (g *Guide) hosts(group env.GroupID) bool {
-	_, exists := g.view.Replica(group)
-	return exists
-}
-
 // isMoving reports whether the replicas of a partition are being moved to other nodes.
 func (g *Guide) isMoving(group env.GroupID) bool {
 	s := g.view.Cluster()

@@ -24,7 +24,7 @@ type electionWait struct {
 
 // elects reports whether a partition has lost its leader a moment ago, and this node does not know the next one yet.
 func (g *Guide) elects(group env.GroupID, now time.Duration) bool {
-	if g.hosts(group) {
+	if g.view.Hosts(group) {
 		since := g.env.leaderlessSince(group)
 		return since != 0 && now-since < g.electionTime
 	}

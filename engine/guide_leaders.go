@@ -49,7 +49,7 @@ func (g *Guide) mayLeadSilently(node env.NodeID, now time.Duration) bool {
 // MayMissReport reports whether a partition may have a new leader whose report cannot reach this node. That is so if
 // the node has no replica, and some replica that it does not hear may serve clients.
 func (g *Guide) MayMissReport(p *PartitionStatus) bool {
-	return g.anyMayServeUnheard(p.Replicas, g.view.Now()) && !g.hosts(p.Group)
+	return g.anyMayServeUnheard(p.Replicas, g.view.Now()) && !g.view.Hosts(p.Group)
 }
 
 func (g *Guide) anyMayServeUnheard(nodes []env.NodeID, now time.Duration) bool {
@@ -103,7 +103,7 @@ func (g *Guide) hearsOfNoElection(p *PartitionStatus, now time.Duration) bool {
 	}
 	// In a static cluster, nobody tells a node who leads the partitions of which it has no replica. In a managed one,
 	// the leader's report may have been lost.
-	return p.Group != 0 && !g.hosts(p.Group) && (!g.view.Managed() || g.view.Peers.HearsMost(p.Replicas, now))
+	return p.Group != 0 && !g.view.Hosts(p.Group) && (!g.view.Managed() || g.view.Peers.HearsMost(p.Replicas, now))
 }
 
 // mayStillLead reports whether clients should try the last leader that this node has heard of. A node without a vote

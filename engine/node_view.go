@@ -17,6 +17,7 @@ func newView(n *Node) *nodeview.View {
 			}
 			return ids
 		},
+		Hosts: func(g env.GroupID) bool { return n.byGroup[g] != nil },
 		Replica: func(g env.GroupID) (nodeview.Replica, bool) {
 			if p := n.byGroup[g]; p != nil {
 				return p.view(), true

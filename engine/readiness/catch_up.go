@@ -168,7 +168,7 @@ func (t *Tracker) freshFor(maxLag time.Duration) time.Duration {
 
 // askForIndexIfDue asks for the next read index of a group, unless the replica still has time to reach the last one.
 func (t *Tracker) askForIndexIfDue(l *laggard, now time.Duration) {
-	if l.asking {
+	if l.asking || (l.answered != 0 && now-l.answered < indexEvery) { // no pause is shorter
 		return
 	}
 	r, exists := t.view.Replica(l.group)

@@ -23,6 +23,8 @@ type View struct {
 	Nodes func() []env.NodeID
 	// Cluster returns the newest metadata. It returns nil in a static cluster, and until the node has any.
 	Cluster func() *metadata.State
+	// Hosts reports whether the node has a replica of a Raft group. It costs much less than Replica.
+	Hosts func(env.GroupID) bool
 	// Replica returns the node's replica of a Raft group, or the zero value and false if it has none.
 	Replica func(env.GroupID) (Replica, bool)
 	// Replicas yields the replicas of Raft groups in the order of the groups, and then the unreplicated partitions.

@@ -50,10 +50,16 @@ func New(nodes env.NodeID) *Node {
 		Now:      func() time.Duration { return n.Now },
 		Nodes:    func() []env.NodeID { return slices.Clone(n.members.Nodes) },
 		Cluster:  func() *metadata.State { return n.Cluster },
+		Hosts:    n.hosts,
 		Replica:  n.replica,
 		Replicas: func(yield func(nodeview.Replica) bool) { slices.Values(n.Replicas)(yield) },
 	}
 	return n
+}
+
+func (n *Node) hosts(g env.GroupID) bool {
+	_, exists := n.replica(g)
+	return exists
 }
 
 func (n *Node) replica(g env.GroupID) (nodeview.Replica, bool) {
