@@ -12,9 +12,10 @@ import (
 
 // withoutPromises lists the packages below engine that need no promises, with the reasons.
 var withoutPromises = map[string]string{
-	"env":     "package engine/env/envtest checks the implementations of its interfaces",
-	"stack":   "it only shortens texts for people",
-	"varints": "it only decodes numbers and texts",
+	"env":               "package engine/env/envtest checks the implementations of its interfaces",
+	"internal/nodeview": "it only has the types through which the parts of a node read it",
+	"internal/periodic": "it only compares two times",
+	"varints":           "it only decodes numbers and texts",
 }
 
 var (

@@ -1,5 +1,3 @@
-// Package reads limits what the fetches of all partitions of a node take from its disk and its memory. Queue decides
-// when a read may begin, and Buffers has the memory that it reads into. Neither does I/O or reads a clock.
 package reads
 
 import "slices"

@@ -13,5 +13,14 @@
 //   - A directory whose files were copied notices that itself, and waits until enough nodes have accepted it
 //     (origin.go).
 //
+// # Promises
+//
+//   - Neither a restart nor a late frame counts as a rollback.
+//   - A node that has evidence against a process refuses its frames and tells it why, also if the two refuse each
+//     other.
+//   - A stored file with damaged rows is ignored, so that damage is no evidence against anybody.
+//
+// # Limits
+//
 // Package engine lists the known gaps, and says what a node does once it knows.
 package rollback
