@@ -16,37 +16,70 @@ import (
 
 const module = "github.com/lockstep-log/lockstep"
 
-// floors is the policy for imports. A package may only import packages of lower floors. "x/..."
-// stands for all packages below x, and "." for the root package. A line "a !> b" forbids an import that the floors would allow.
+// floors is the policy for imports. A package may only import packages of lower floors. A floor begins with its
+// number, and lists its packages in alphabetical order. "x/..." stands for all packages below x, and "." for the root
+// package. A line "a b !> c d" forbids a and b to import c and d, which the floors would allow.
 // Test files may import any package. engine_free_test.go keeps most of the simulator free of the engine.
 const floors = `
-	0: engine/internal/crc
-	1: checker/models/dice engine/env engine/internal/ordered engine/internal/periodic engine/machine engine/record engine/varints files internal/input internal/input/decimal internal/archivelinks internal/backup internal/browser sim/linux/driver/host sim/linux/driver/overlay internal/drops internal/durable internal/freeport internal/shorttest test/internal/ignored checker/excuse sim/protocols sim/programs/buildcache sim/programs/testreport sim/programs/workloads internal/memory internal/processes internal/shell internal/stable internal/stack internal/version sim simtest/expect test/realbugs/badger/api test/realbugs/raft/api engine/internal/reads
-	2: adapter/internal/dropping simtest/workloads/transactions sim/programs/workloads/pack sim/programs/image sim/programs/bubble adapter/livetest sim/eventloop engine/access engine/announce engine/clocks engine/env/envtest engine/wire engine/journal engine/checkpoints engine/isr engine/membership engine/lease engine/quiet engine/quota engine/producer engine/internal/panics netmodel diskmodel checker internal/input/flags internal/input/waiting adapter/secure engine/internal/admit
-	3: simtest/workloads/kafka simtest/workloads/mysql simtest/workloads/postgres simtest/workloads/redis checker/models/span sim/programs/image/sources checker/models/logmodel sim/schedule sim/timeline engine/wal engine/metadata engine/internal/peers engine/internal/transactions
-	4: engine/internal/nodeview checker/models/delivery checker/models/isolation sim/linux internal/buildinfo engine/ship engine/memstate engine/direct engine/control engine/internal/rollback engine/internal/controller engine/groups sim/runs
-	5: engine/internal/nodeview/viewtest engine/readiness sim/known sim/linux/driver/ptrace sim/linux/driver/native checker/userprograms checker/models/linearizable checker/models/accessmodel engine/replica sim/tools/story sim/world
-	6: engine sim/steps sim/programs/rules sim/programs/expected sim/tools/page sim/tools/perfetto
-	7: checker/clientside sim/cluster/enginestory sim/tools/sweep engine/client engine/kafka checker/models/groupmodel sim/cluster/view sim/cluster/probes internal/replicated adapter/login adapter/osenv adapter/rpc/raftpb adapter/rpc/clientpb examples/kv/store
-	8: checker/judge/rehearsal sim/programs/binaries sim/tools/commands adapter/rpc adapter/kafka sim/cluster/clients
-	9: sim/programs/clusterfile sim/programs/compose sim/tools/harness adapter checker/judge
-	10: simtest/whole simtest/programs internal/embedded sim/cluster
+	0:  engine/internal/crc
+	1:  checker/excuse checker/models/dice
+	    engine/env engine/internal/ordered engine/internal/periodic engine/internal/reads engine/machine
+	    engine/record engine/varints
+	    files
+	    internal/archivelinks internal/backup internal/browser internal/drops internal/durable internal/freeport
+	    internal/input internal/input/decimal internal/memory internal/processes internal/shell internal/shorttest
+	    internal/stable internal/stack internal/version
+	    sim sim/linux/driver/host sim/linux/driver/overlay sim/programs/buildcache sim/programs/testreport
+	    sim/programs/workloads sim/protocols
+	    simtest/expect
+	    test/internal/ignored test/realbugs/badger/api test/realbugs/raft/api
+	2:  adapter/internal/dropping adapter/livetest adapter/secure
+	    checker
+	    diskmodel
+	    engine/access engine/announce engine/checkpoints engine/clocks engine/env/envtest engine/internal/admit
+	    engine/internal/panics engine/isr engine/journal engine/lease engine/membership engine/producer
+	    engine/quiet engine/quota engine/wire
+	    internal/input/flags internal/input/waiting
+	    netmodel
+	    sim/eventloop sim/programs/bubble sim/programs/image sim/programs/workloads/pack
+	    simtest/workloads/transactions
+	3:  checker/models/logmodel checker/models/span
+	    engine/internal/peers engine/internal/transactions engine/metadata engine/wal
+	    sim/programs/image/sources sim/schedule sim/timeline
+	    simtest/workloads/kafka simtest/workloads/mysql simtest/workloads/postgres simtest/workloads/redis
+	4:  checker/models/delivery checker/models/isolation
+	    engine/control engine/direct engine/groups engine/internal/controller engine/internal/nodeview
+	    engine/internal/rollback engine/memstate engine/ship
+	    internal/buildinfo
+	    sim/linux sim/runs
+	5:  checker/models/accessmodel checker/models/linearizable checker/userprograms
+	    engine/internal/nodeview/viewtest engine/readiness engine/replica
+	    sim/known sim/linux/driver/native sim/linux/driver/ptrace sim/tools/story sim/world
+	6:  engine sim/programs/expected sim/programs/rules sim/steps sim/tools/page sim/tools/perfetto
+	7:  adapter/login adapter/osenv adapter/rpc/clientpb adapter/rpc/raftpb
+	    checker/clientside checker/models/groupmodel
+	    engine/client engine/kafka
+	    examples/kv/store
+	    internal/replicated
+	    sim/cluster/enginestory sim/cluster/probes sim/cluster/view sim/tools/sweep
+	8:  adapter/kafka adapter/rpc
+	    checker/judge/rehearsal
+	    sim/cluster/clients sim/programs/binaries sim/tools/commands
+	9:  adapter checker/judge sim/programs/clusterfile sim/programs/compose sim/tools/harness
+	10: internal/embedded sim/cluster simtest/programs simtest/whole
 	11: . sim/requests
 	12: internal/live scenarios
 	13: adapter/bench
 	14: sim/explore sim/mutants
 	15: sim/cli
 	16: simtest
-	17: sim/programs/workloads/compile cmd/... examples/... files/... test/...
+	17: cmd/... examples/... files/... sim/programs/workloads/compile test/...
 
 	# The engine never learns that a simulator exists, nor does the real world.
-	engine/...  !> sim/... netmodel diskmodel checker/... scenarios
-	adapter/... !> sim/... netmodel diskmodel scenarios checker/judge/...
-	cmd/adapter !> sim/... netmodel diskmodel scenarios checker/judge/...
-	.           !> sim/... netmodel diskmodel scenarios checker/judge/...
-	internal/embedded !> sim/... netmodel diskmodel scenarios checker/judge/...
+	engine/... !> checker/... diskmodel netmodel sim/...
+	. adapter/... cmd/adapter internal/embedded !> checker/judge/... diskmodel netmodel scenarios sim/...
 
-	# The kernel knows drivers only through its interfaces.
+	# The simulated Linux knows its drivers only through its interfaces.
 	sim/linux !> sim/linux/driver/...
 `
 
@@ -60,7 +93,7 @@ func TestFloors(t *testing.T) {
 // TestFloorsFindsFaults checks that each kind of violation is found.
 func TestFloorsFindsFaults(t *testing.T) {
 	ours := func(p string) string { return "package p\n\nimport _ \"" + module + "/" + p + "\"\n" }
-	policy := parsePolicy(t, "0: low other\n1: mid .\n2: high/...\nhigh/... !> other")
+	policy := parsePolicy(t, "0: low other\n1: mid\n.\n2: high/...\nlow high/... !> other")
 	for name, c := range map[string]struct {
 		file, text string
 		want       string // expected violation, or "" for none
@@ -97,28 +130,29 @@ type policy struct {
 	forbid []forbidden
 }
 
-type forbidden struct{ from, to string }
+type forbidden struct{ from, to []string }
 
 func parsePolicy(t *testing.T, text string) policy {
 	t.Helper()
 	p := policy{floor: map[string]int{}}
+	floor := 0
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		if from, to, isRule := strings.Cut(line, "!>"); isRule {
-			for pattern := range strings.FieldsSeq(to) {
-				p.forbid = append(p.forbid, forbidden{strings.TrimSpace(from), pattern})
-			}
+			p.forbid = append(p.forbid, forbidden{strings.Fields(from), strings.Fields(to)})
 			continue
 		}
-		number, packages, _ := strings.Cut(line, ":")
-		floor, err := strconv.Atoi(number)
-		if err != nil {
-			t.Fatalf("floors table: line %q: %v", line, err)
+		if number, packages, begins := strings.Cut(line, ":"); begins {
+			var err error
+			if floor, err = strconv.Atoi(number); err != nil {
+				t.Fatalf("floors table: line %q: %v", line, err)
+			}
+			line = packages
 		}
-		for pkg := range strings.FieldsSeq(packages) {
+		for pkg := range strings.FieldsSeq(line) {
 			if _, twice := p.floor[pkg]; twice {
 				t.Fatalf("floors table: %s stands twice", pkg)
 			}
@@ -147,6 +181,10 @@ func covers(pattern, pkg string) bool {
 	return pkg == base || all && strings.HasPrefix(pkg, base+"/")
 }
 
+func anyCovers(patterns []string, pkg string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return covers(pattern, pkg) })
+}
+
 // judge returns "" if pkg may import the package `imported`. Otherwise, it describes the violation.
 func (p policy) judge(pkg, imported string) string {
 	above, known := p.of(imported)
@@ -157,7 +195,7 @@ func (p policy) judge(pkg, imported string) string {
 		return fmt.Sprintf("%s (floor %d) imports %s (floor %d)", pkg, floor, imported, above)
 	}
 	for _, f := range p.forbid {
-		if covers(f.from, pkg) && covers(f.to, imported) {
+		if anyCovers(f.from, pkg) && anyCovers(f.to, imported) {
 			return fmt.Sprintf("%s must not import %s", pkg, imported)
 		}
 	}
