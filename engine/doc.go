@@ -121,7 +121,7 @@
 // After a ClusterBarrier, the returned state includes everything that was acknowledged before the
 // barrier.
 //
-//	Administer -> metadata group -> state on every node -> package control -> replicas are created and removed
+//	Administer -> metadata group -> state on every node -> package hosting -> replicas are created and removed
 //	                                                    -> package replica -> members of groups change
 //
 // Each node compares the state with the groups in its journal, and creates and removes replicas

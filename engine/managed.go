@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/internal/controller"
 	"github.com/lockstep-log/lockstep/engine/internal/periodic"
 	"github.com/lockstep-log/lockstep/engine/journal"
@@ -90,7 +90,7 @@ func newManaged(n *Node) *managed {
 func metadataSpec(t *Topology) *Partition {
 	return &Partition{
 		Group: metadataGroup, MinISR: 1, Replicas: t.Metadata,
-		learners: len(t.Metadata) - control.InitialVoters(len(t.Metadata)),
+		learners: len(t.Metadata) - hosting.InitialVoters(len(t.Metadata)),
 	}
 }
 
@@ -126,7 +126,7 @@ func (m *managed) place(groups []journal.Recovered) error {
 	all := make([]*partition, len(groups))
 	for i, g := range groups {
 		spec := &Partition{Group: g.Group, MinISR: 1}
-		if g.Replica == control.Alone {
+		if g.Replica == hosting.Alone {
 			spec.Unreplicated, spec.Replicas = true, []ReplicaInfo{{Node: m.n.cfg.Node, ID: 1}}
 		}
 		all[i] = newPartition(m.n, spec)

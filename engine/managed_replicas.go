@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
@@ -30,8 +30,8 @@ const atOnce = 32
 //	remove  the replica; the group's row in the journal; the files; then tell the controller
 func (m *managed) updateReplicas() {
 	n := m.n
-	place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
-	plan := control.Next(m.state, place, m.hosted(), replicasAtOnce)
+	place := hosting.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
+	plan := hosting.Next(m.state, place, m.hosted(), replicasAtOnce)
 	m.reportAbsent(plan.Absent)
 	if len(plan.Begin)+len(plan.End)+len(plan.Dropped)+len(m.leftover) == 0 && m.leftoverKnown {
 		m.unfinished = len(plan.Absent) > 0
@@ -70,14 +70,14 @@ func (n *Node) eachLog(t *env.Task, count int, body func(t *env.Task, i int) err
 }
 
 // hosted returns the groups of this node, except for the metadata group.
-func (m *managed) hosted() []control.Hosted {
-	out := make([]control.Hosted, 0, len(m.n.replicated)+len(m.n.unreplicated))
+func (m *managed) hosted() []hosting.Hosted {
+	out := make([]hosting.Hosted, 0, len(m.n.replicated)+len(m.n.unreplicated))
 	for p := range m.n.hosted() {
 		if p != m.metadata {
-			out = append(out, control.Hosted{Group: p.spec.Group, Vacant: p.vacant(), Silent: p.silent(), Ended: p.ended})
+			out = append(out, hosting.Hosted{Group: p.spec.Group, Vacant: p.vacant(), Silent: p.silent(), Ended: p.ended})
 		}
 	}
-	slices.SortFunc(out, func(a, b control.Hosted) int { return cmp.Compare(a.Group, b.Group) })
+	slices.SortFunc(out, func(a, b hosting.Hosted) int { return cmp.Compare(a.Group, b.Group) })
 	return out
 }
 
@@ -92,7 +92,7 @@ func (p *partition) idle() bool {
 	return p.phase == phaseFenced || p.phase == phaseAsking || p.phase == phaseAbandoned
 }
 
-func (m *managed) carryOut(t *env.Task, plan *control.Plan) error {
+func (m *managed) carryOut(t *env.Task, plan *hosting.Plan) error {
 	if err := m.removeDropped(t, plan.Dropped); err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (m *managed) carryOut(t *env.Task, plan *control.Plan) error {
 }
 
 // createReplicas creates the replicas of groups that have none on this node.
-func (m *managed) createReplicas(t *env.Task, groups []control.Begin) error {
+func (m *managed) createReplicas(t *env.Task, groups []hosting.Begin) error {
 	n := m.n
 	var fresh []*partition
 	var genesis []journal.Genesis
@@ -185,7 +185,7 @@ func (p *partition) format(t *env.Task, id env.ReplicaID) error {
 		return journal.ErrClosed
 	}
 	err := formatLog(t, n.env, &n.tasks, &n.cfg, p.spec)
-	if err == nil || errors.Is(err, wal.ErrFormatted) || (id == 0 || id == control.Alone) && errors.Is(err, wal.ErrDamaged) {
+	if err == nil || errors.Is(err, wal.ErrFormatted) || (id == 0 || id == hosting.Alone) && errors.Is(err, wal.ErrDamaged) {
 		return nil
 	}
 	return fmt.Errorf("engine: begin group %d: %w", p.spec.Group, err)

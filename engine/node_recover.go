@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/internal/panics"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/readiness"
@@ -78,7 +78,7 @@ func (n *Node) open(t *env.Task, groups []journal.Recovered) error {
 		return err
 	}
 	n.managed.checkState()
-	groups = slices.DeleteFunc(slices.Clone(groups), func(g journal.Recovered) bool { return g.Replica == control.Alone })
+	groups = slices.DeleteFunc(slices.Clone(groups), func(g journal.Recovered) bool { return g.Replica == hosting.Alone })
 	return n.eachLog(t, len(groups)-1, func(t *env.Task, i int) error {
 		p := n.replicated[i+1]
 		if p.follow(n.managed.state); p.placed == nil {

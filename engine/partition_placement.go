@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
 )
@@ -75,8 +75,8 @@ func (p *partition) targets() replica.Targets {
 		return replica.Targets{}
 	case p == m.metadata:
 		members := p.replica.Membership()
-		voters, learners := control.MetadataTargets(m.state, members, m.controller.Silent)
-		late := control.LateNodes(m.state, members, m.controller.FirstNodes(), m.controller.Silent)
+		voters, learners := hosting.MetadataTargets(m.state, members, m.controller.Silent)
+		late := hosting.LateNodes(m.state, members, m.controller.FirstNodes(), m.controller.Silent)
 		learners = append(learners, late...)
 		return replica.Targets{Voters: voters, Learners: learners, Lost: p.gone(), Verifier: p}
 	case p.placed == nil || p.topic.Deleting:

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
@@ -65,8 +65,8 @@ func (n *Node) Copies() (busy []env.GroupID, copies []Copy) {
 		}
 	}
 	if m := n.managed; m != nil && m.state != nil {
-		place := control.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
-		for _, g := range control.Next(m.state, place, m.hosted(), math.MaxInt).Begin {
+		place := hosting.Place{Node: n.cfg.Node, Life: n.journal.Life(), Born: n.journal.Born()}
+		for _, g := range hosting.Next(m.state, place, m.hosted(), math.MaxInt).Begin {
 			busy = append(busy, g.Group) // the node is about to create its replica
 		}
 	}

@@ -3,8 +3,8 @@ package judge
 import (
 	"slices"
 
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/sim/cluster/view"
 )
 
@@ -17,7 +17,7 @@ type votersOfMetadata struct {
 }
 
 func firstVoters(nodes int) (v votersOfMetadata) {
-	for id := range control.InitialVoters(nodes) {
+	for id := range hosting.InitialVoters(nodes) {
 		v.halves[0] = append(v.halves[0], env.ReplicaID(id+1))
 	}
 	return v

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/sim/cluster/clients"
 	"github.com/lockstep-log/lockstep/sim/cluster/probes"
@@ -26,7 +26,7 @@ func (t *tracker) addMetadataGroup() {
 	for i, h := range c.Hosts[:c.Schedule.Nodes] {
 		r := engine.ReplicaInfo{Node: h.ID, ID: env.ReplicaID(i + 1)}
 		c.topology.Metadata = append(c.topology.Metadata, r)
-		if i < control.InitialVoters(c.Schedule.Nodes) {
+		if i < hosting.InitialVoters(c.Schedule.Nodes) {
 			g.Members = append(g.Members, &view.Replica{Group: g, Host: h, ID: r.ID})
 		} else {
 			g.Others = append(g.Others, &view.Replica{Group: g, Host: h, ID: r.ID})

@@ -48,7 +48,7 @@ const floors = `
 	    sim/programs/image/sources sim/schedule sim/timeline
 	    simtest/workloads/kafka simtest/workloads/mysql simtest/workloads/postgres simtest/workloads/redis
 	4:  checker/models/delivery checker/models/isolation
-	    engine/control engine/direct engine/groups engine/internal/controller engine/internal/nodeview
+	    engine/direct engine/groups engine/hosting engine/internal/controller engine/internal/nodeview
 	    engine/internal/rollback engine/memstate engine/ship
 	    internal/buildinfo
 	    sim/linux sim/runs

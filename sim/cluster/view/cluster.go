@@ -7,8 +7,8 @@ import (
 
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/journal"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/sim"
@@ -173,7 +173,7 @@ func (c *Cluster) Checked(g *Group) checker.Group {
 	}
 	if g.IsMetadata {
 		// Their first ids are those of their nodes.
-		for i := control.InitialVoters(c.Schedule.Nodes); i < c.Schedule.Nodes; i++ {
+		for i := hosting.InitialVoters(c.Schedule.Nodes); i < c.Schedule.Nodes; i++ {
 			out.Learners = append(out.Learners, uint64(i+1))
 		}
 	}

@@ -1,4 +1,4 @@
-// Package control decides what a node of a managed cluster does next about its groups: which ones
+// Package hosting decides what a node of a managed cluster does next about its groups: which ones
 // it starts hosting, which ones it removes, and what it reports to the metadata group. It only
 // computes. Package engine carries out the decisions.
 //
@@ -33,4 +33,4 @@
 //     node's replica.
 //   - A healthy replica stays until its group removes it, even if the node is no longer among the
 //     partition's target replicas.
-package control
+package hosting

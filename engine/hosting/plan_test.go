@@ -1,4 +1,4 @@
-package control_test
+package hosting_test
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/lockstep-log/lockstep/engine/control"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/hosting"
 	"github.com/lockstep-log/lockstep/engine/membership"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -39,22 +39,22 @@ func after(t interface{ Fatal(...any) }, s *metadata.State, c metadata.Command) 
 
 // node is a simulated node that carries out plans as package engine does.
 type node struct {
-	place  control.Place
-	hosted map[env.GroupID]control.Hosted
+	place  hosting.Place
+	hosted map[env.GroupID]hosting.Hosted
 }
 
-func (n *node) list() []control.Hosted {
-	var out []control.Hosted
+func (n *node) list() []hosting.Hosted {
+	var out []hosting.Hosted
 	for _, h := range n.hosted {
 		out = append(out, h)
 	}
-	slices.SortFunc(out, func(a, b control.Hosted) int { return int(a.Group) - int(b.Group) })
+	slices.SortFunc(out, func(a, b hosting.Hosted) int { return int(a.Group) - int(b.Group) })
 	return out
 }
 
 // step makes a plan from the state s and carries it out. It reports whether anything changed.
 func (n *node) step(t *rapid.T, s *metadata.State, limit int) bool {
-	plan := control.Next(s, n.place, n.list(), limit)
+	plan := hosting.Next(s, n.place, n.list(), limit)
 	for _, b := range plan.Begin {
 		if _, there := n.hosted[b.Group]; there {
 			t.Fatalf("group %d begins twice", b.Group)
@@ -65,7 +65,7 @@ func (n *node) step(t *rapid.T, s *metadata.State, limit int) bool {
 		if b.Replica != 0 {
 			n.place.Born = b.Group
 		}
-		n.hosted[b.Group] = control.Hosted{Group: b.Group, Vacant: b.Replica == 0}
+		n.hosted[b.Group] = hosting.Hosted{Group: b.Group, Vacant: b.Replica == 0}
 	}
 	for _, g := range plan.End {
 		if h := n.hosted[g]; !h.Vacant && !h.Silent && s.Verdict(g) != metadata.Drop {
@@ -87,7 +87,7 @@ func TestPlansConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := cluster(t, 5)
 		states := []*metadata.State{s}
-		me := &node{place: control.Place{Node: 1, Life: life(1)}, hosted: map[env.GroupID]control.Hosted{}}
+		me := &node{place: hosting.Place{Node: 1, Life: life(1)}, hosted: map[env.GroupID]hosting.Hosted{}}
 		names := []string{"a", "b", "c"}
 		for range rapid.IntRange(1, 30).Draw(t, "changes") {
 			which := rapid.IntRange(0, len(names)-1).Draw(t, "topic")
@@ -136,21 +136,21 @@ func TestPlansConverge(t *testing.T) {
 func TestFirstReplica(t *testing.T) {
 	s := after(t, cluster(t, 3), metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{{2, 1}}})
 	for name, c := range map[string]struct {
-		place control.Place
+		place hosting.Place
 		want  env.ReplicaID
 	}{
-		"never began":           {control.Place{Node: 1, Life: life(1), Born: 1}, 2},
-		"began, and ended":      {control.Place{Node: 1, Life: life(1), Born: 2}, 0},
-		"began a later one":     {control.Place{Node: 1, Life: life(1), Born: 9}, 0},
-		"another life since":    {control.Place{Node: 1, Life: 5, Born: 1}, 0},
-		"the other one's place": {control.Place{Node: 2, Life: life(2), Born: 1}, 1},
+		"never began":           {hosting.Place{Node: 1, Life: life(1), Born: 1}, 2},
+		"began, and ended":      {hosting.Place{Node: 1, Life: life(1), Born: 2}, 0},
+		"began a later one":     {hosting.Place{Node: 1, Life: life(1), Born: 9}, 0},
+		"another life since":    {hosting.Place{Node: 1, Life: 5, Born: 1}, 0},
+		"the other one's place": {hosting.Place{Node: 2, Life: life(2), Born: 1}, 1},
 	} {
-		plan := control.Next(s, c.place, nil, 9)
+		plan := hosting.Next(s, c.place, nil, 9)
 		if len(plan.Begin) != 1 || plan.Begin[0].Replica != c.want {
 			t.Errorf("%s: %+v, want replica %d", name, plan.Begin, c.want)
 		}
 	}
-	if plan := control.Next(s, control.Place{Node: 3, Life: life(3)}, nil, 9); len(plan.Begin) != 0 {
+	if plan := hosting.Next(s, hosting.Place{Node: 3, Life: life(3)}, nil, 9); len(plan.Begin) != 0 {
 		t.Errorf("a node without a part in it: %+v", plan)
 	}
 }
@@ -159,24 +159,24 @@ func TestFirstReplica(t *testing.T) {
 // unless the disk is formatted again. It must remove the log only after its topic was deleted.
 func TestUnreplicatedBegins(t *testing.T) {
 	s := after(t, cluster(t, 2), metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{{1}}, Unreplicated: true})
-	here := []control.Hosted{{Group: 2}}
+	here := []hosting.Hosted{{Group: 2}}
 	for name, c := range map[string]struct {
-		place control.Place
-		has   []control.Hosted
-		want  []control.Begin
+		place hosting.Place
+		has   []hosting.Hosted
+		want  []hosting.Begin
 	}{
-		"never began":       {control.Place{Node: 1, Life: life(1)}, nil, []control.Begin{{Group: 2, Replica: control.Alone}}},
-		"on another disk":   {control.Place{Node: 1, Life: 5}, nil, []control.Begin{{Group: 2, Replica: control.Alone}}},
-		"is here":           {control.Place{Node: 1, Life: life(1), Born: 2}, here, nil},
-		"began, and is not": {control.Place{Node: 1, Life: life(1), Born: 2}, nil, nil},
-		"is elsewhere":      {control.Place{Node: 2, Life: life(2)}, nil, nil},
+		"never began":       {hosting.Place{Node: 1, Life: life(1)}, nil, []hosting.Begin{{Group: 2, Replica: hosting.Alone}}},
+		"on another disk":   {hosting.Place{Node: 1, Life: 5}, nil, []hosting.Begin{{Group: 2, Replica: hosting.Alone}}},
+		"is here":           {hosting.Place{Node: 1, Life: life(1), Born: 2}, here, nil},
+		"began, and is not": {hosting.Place{Node: 1, Life: life(1), Born: 2}, nil, nil},
+		"is elsewhere":      {hosting.Place{Node: 2, Life: life(2)}, nil, nil},
 	} {
-		plan := control.Next(s, c.place, c.has, 9)
+		plan := hosting.Next(s, c.place, c.has, 9)
 		if !slices.Equal(plan.Begin, c.want) || len(plan.End)+len(plan.Absent) != 0 {
 			t.Errorf("%s: %+v, want %+v to begin", name, plan, c.want)
 		}
 	}
-	plan := control.Next(after(t, s, metadata.DeleteTopic{Name: "a"}), control.Place{Node: 1, Life: life(1), Born: 2}, here, 9)
+	plan := hosting.Next(after(t, s, metadata.DeleteTopic{Name: "a"}), hosting.Place{Node: 1, Life: life(1), Born: 2}, here, 9)
 	if !slices.Equal(plan.End, []env.GroupID{2}) {
 		t.Errorf("its topic was deleted: %+v", plan)
 	}
@@ -188,7 +188,7 @@ func TestUnreplicatedBegins(t *testing.T) {
 func TestAbsent(t *testing.T) {
 	s := after(t, cluster(t, 4), metadata.CreateTopic{Name: "a", Placement: [][]env.NodeID{{1, 2, 3}}})
 	s = after(t, s, metadata.Reassign{Moves: []metadata.Move{{Group: 2, Nodes: []env.NodeID{2, 3, 4}}}})
-	plan := control.Next(s, control.Place{Node: 1, Life: 5}, nil, 9)
+	plan := hosting.Next(s, hosting.Place{Node: 1, Life: 5}, nil, 9)
 	if !slices.Equal(plan.Absent, []env.GroupID{2}) || len(plan.Begin) != 0 {
 		t.Errorf("%+v", plan)
 	}
@@ -237,7 +237,7 @@ func TestMetadataTargets(t *testing.T) {
 		"two that both vote":    {cluster(t, 2), members(2), []env.NodeID{1}, []env.NodeID{2}, nil},
 		"a third, not yet up":   {cluster(t, 3), members(1, 2, 3), []env.NodeID{1}, []env.NodeID{2, 3}, []env.NodeID{3}},
 	} {
-		voters, learners := control.MetadataTargets(c.s, c.members, func(n env.NodeID) bool {
+		voters, learners := hosting.MetadataTargets(c.s, c.members, func(n env.NodeID) bool {
 			return slices.Contains(c.silent, n)
 		})
 		if !slices.Equal(voters, c.voters) || !slices.Equal(learners, c.learners) {
@@ -266,7 +266,7 @@ func TestMetadataTargetsSettle(t *testing.T) {
 			}
 		}
 		follow := func(silent bool) (voters []env.NodeID) {
-			voters, _ = control.MetadataTargets(s, membership.Genesis(all), func(id env.NodeID) bool {
+			voters, _ = hosting.MetadataTargets(s, membership.Genesis(all), func(id env.NodeID) bool {
 				return silent && slices.Contains(flapping, id)
 			})
 			for i := range all {
@@ -287,7 +287,7 @@ func TestLateNodes(t *testing.T) {
 	silent := func(id env.NodeID) bool { return id == 5 }
 	// LateNodes must leave out nodes 1 and 2, which have registered, node 3, which is a member, and
 	// node 5, which is silent.
-	got := control.LateNodes(cluster(t, 2), members, []env.NodeID{1, 2, 3, 4, 5}, silent)
+	got := hosting.LateNodes(cluster(t, 2), members, []env.NodeID{1, 2, 3, 4, 5}, silent)
 	if want := []env.NodeID{4}; !slices.Equal(got, want) {
 		t.Errorf("late nodes %v, want %v", got, want)
 	}
