@@ -30,7 +30,7 @@ func TestAnInvalidPartitionIsFound(t *testing.T) {
 		}, "without being replaced"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newPartition(nil, &Partition{Group: 7})
+			p := newPartition(new(Node), &Partition{Group: 7})
 			c.change(p)
 			err := p.valid()
 			if c.found == "" && err != nil {
