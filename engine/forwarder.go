@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/wire"
 	"github.com/lockstep-log/lockstep/internal/drops"
@@ -54,7 +53,7 @@ type forwarderEnv struct {
 
 // forwarderPeers is the part of peers.Table that a forwarder uses.
 type forwarderPeers interface {
-	Knows(env.NodeID, announce.Feature) bool
+	HasAnnounced(env.NodeID) bool
 	IsDisconnected(env.NodeID) bool
 	FirstArrival(from env.NodeID, id uint64) bool
 }
@@ -92,7 +91,7 @@ func (f *forwarder) request(g env.GroupID, r wire.Request, done func(ProposeResp
 		done(ProposeResponse{Err: ThrottlingQuotaExceeded, Leader: leader})
 	case len(r.Data) > f.maxDataBytes:
 		done(ProposeResponse{Err: MessageTooLarge, Leader: leader})
-	case !f.peers.Knows(leader, announce.Requests) || f.peers.IsDisconnected(leader):
+	case !f.peers.HasAnnounced(leader) || f.peers.IsDisconnected(leader):
 		// Without a connection the request would be lost, and nobody could say whether it was executed.
 		delete(f.hints, g)
 		done(ProposeResponse{Err: LeaderNotAvailable, Leader: leader})

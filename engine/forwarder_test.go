@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -67,7 +66,7 @@ func (p *forwarderPair) Monotonic() time.Duration { return p.now }
 
 func (*forwarderPair) Uint64() uint64 { return 1000 }
 
-func (*forwarderPair) Knows(env.NodeID, announce.Feature) bool { return true }
+func (*forwarderPair) HasAnnounced(env.NodeID) bool { return true }
 
 func (p *forwarderPair) IsDisconnected(id env.NodeID) bool {
 	return slices.Contains(p.disconnected, id)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
@@ -67,9 +66,6 @@ func (n *Node) WhyNoCoordinator(key string, transactional bool) string {
 	number := n.groupPartition(key)
 	if transactional {
 		number = hashedPartition(key)
-		if old := n.without(announce.Transactions); !s.HasTransactions() && len(old) > 0 {
-			return notUpgraded(old, "knows transactions")
-		}
 	}
 	if t := s.Topic(GroupTopic); t != nil {
 		if p := s.Partition(t.Group(number)); p != nil {
@@ -77,16 +73,9 @@ func (n *Node) WhyNoCoordinator(key string, transactional bool) string {
 				"most of the nodes %v must run and reach each other", number, GroupTopic, p.Replicas())
 		}
 	}
-	if old := n.without(announce.Groups); len(old) > 0 {
-		return notUpgraded(old, "can store consumer groups")
-	}
 	why := "this node cannot reach a controller: most nodes must run and reach each other"
 	if n.managed.metadata.leader() != 0 {
 		why = cmp.Or(n.managed.groupsRefused, "the controller has not answered yet")
 	}
 	return GroupTopic + " cannot be created: " + why
-}
-
-func notUpgraded(nodes []env.NodeID, what string) string {
-	return fmt.Sprintf("nodes %v have not reported yet that their version %s: upgrade the older ones", nodes, what)
 }

@@ -88,7 +88,9 @@ func TestCoordinatorsDoNotWaitForANodeThatWasOnlyAdded(t *testing.T) {
 }
 
 func TestANodeSaysWhyThereIsNoCoordinator(t *testing.T) {
-	w, old := withOldNode(t, announce.Groups)
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
 	h := w.leader()
 	expect := func(want string) {
 		t.Helper()
@@ -97,12 +99,10 @@ func TestANodeSaysWhyThereIsNoCoordinator(t *testing.T) {
 			t.Errorf("the coordinator is %d, and the reason %q, want none and %q", found, why, want)
 		}
 	}
-	expect("can store consumer groups")
-	w.rewrite = nil
 	w.awaitCoordinators()
 	w.eachOther(h, (*host).crash)
 	w.sleep(time.Minute)
 	expect("has no leader")
-	old.start()
+	w.nodes[h.id%3].start()
 	w.awaitCoordinators()
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -58,29 +57,23 @@ func (m *managed) sendQuestion(q *question, now time.Duration) {
 	case now >= q.deadline:
 		m.settleQuestion(q.id, nil)
 	case leader == 0 || leader == q.asked && now < q.next:
-	case leader != m.n.cfg.Node && q.command != nil && metadata.NeedsGiven(q.command) && m.n.maySoonAnnounce(leader, now):
-		// The controller has just started. Its announcement will show whether it can read the command.
 	default:
 		q.asked, q.next = leader, now+askAgain
 		if leader == m.n.cfg.Node {
-			m.reply(m.wording(q.command, leader), func(o *wire.Answer) { m.settleQuestion(q.id, o) })
+			m.reply(q.encoded(), func(o *wire.Answer) { m.settleQuestion(q.id, o) })
 			return
 		}
-		request := &wire.Request{ID: q.id, Data: m.wording(q.command, leader)}
+		request := &wire.Request{ID: q.id, Data: q.encoded()}
 		m.n.Send(leader, wire.Message{Group: metadataGroup, Control: request})
 	}
 }
 
-// wording encodes a command for the given controller, which may run an older program. The encoding of nil
-// is empty.
-func (m *managed) wording(c metadata.Command, controller env.NodeID) []byte {
-	if c == nil {
+// encoded returns the encoding of the question's command, which is empty if there is none.
+func (q *question) encoded() []byte {
+	if q.command == nil {
 		return nil
 	}
-	if controller != m.n.cfg.Node && !m.n.peers.Knows(controller, announce.GivenSettings) {
-		c = metadata.WithoutGiven(c)
-	}
-	return metadata.AppendCommand(nil, c)
+	return metadata.AppendCommand(nil, q.command)
 }
 
 // settleQuestion handles the answer to a question. If the node that was asked does not lead, or

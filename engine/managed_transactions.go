@@ -3,7 +3,6 @@ package engine
 import (
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
@@ -73,13 +72,8 @@ func markerCommand(storesGroups bool, m producer.Marker) []byte {
 	return wal.AppendMarkerCommand(nil, m)
 }
 
-// FindTransactionCoordinator is like FindCoordinator, for a transactional id. The function `done` also gets
-// 0 while a node may run a program without transactions.
+// FindTransactionCoordinator is like FindCoordinator, for a transactional id.
 func (n *Node) FindTransactionCoordinator(id string, timeout time.Duration, done func(env.NodeID)) {
-	if !n.hasTransactions() && !n.EveryNodeKnows(announce.Transactions) {
-		done(0)
-		return
-	}
 	n.findCoordinator(hashedPartition(id), timeout, done)
 }
 

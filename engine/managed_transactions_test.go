@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
@@ -267,31 +266,8 @@ func TestAnotherCoordinatorAbortsAnAbandonedTransaction(t *testing.T) {
 	}
 }
 
-func TestTransactionsWaitForOldNodes(t *testing.T) {
-	w, old := withOldNode(t, announce.Transactions)
-	w.refused(metadata.EnableTransactions{}, "knows transactions")
-	w.retry("coordinator of a group with the same name", func(h *host) bool {
-		h.do(func() { h.node.FindCoordinator("x", time.Second, func(env.NodeID) {}) })
-		return h.node.Coordinator("x") != nil
-	})
-	w.eachOther(old, func(h *host) {
-		if found := h.findX(); found != 0 {
-			t.Errorf("node %d names the coordinator %d", h.id, found)
-		}
-	})
-	for _, h := range w.nodes {
-		if a := h.transact(initX); a.Code == transactions.OK || h.node.Cluster().HasTransactions() {
-			t.Fatalf("node %d: %+v", h.id, a)
-		}
-	}
-	w.rewrite = nil
-	w.transactor()
-
-	// From now on, transactions do not depend on announcements.
-	for _, h := range w.nodes {
-		h.crash()
-	}
-	w.eachOther(old, (*host).start)
+func TestTransactionsBeginWhileANodeIsDown(t *testing.T) {
+	w, _ := withUnheardNode(t)
 	w.transactor()
 }
 

@@ -69,12 +69,10 @@ func (n *Node) announce(to env.NodeID) {
 	}
 	note.DiskStalls = n.env.Disk.Stalled() >= readiness.DiskStallsAfter
 	note.Service = new(n.announcing.told)
-	if n.peers.ExpectsFrequent(to) {
-		note.Service.Flags |= announce.Frequent
-		note.Service.Heard = n.peers.TellHeard(n.members(), n.env.Clock.Monotonic())
-		note.Service.Received = n.peers.Received(to)
-		note.Relayed = n.peers.RelayTo(to, n.env.Clock.Monotonic())
-	}
+	note.Service.Flags |= announce.Frequent
+	note.Service.Heard = n.peers.TellHeard(n.members(), n.env.Clock.Monotonic())
+	note.Service.Received = n.peers.Received(to)
+	note.Relayed = n.peers.RelayTo(to, n.env.Clock.Monotonic())
 	if m := n.managed; m != nil && m.metadata.replica.Leading() {
 		n.peers.TellOffline(&note, m.metadata.replica.Term())
 	}
@@ -82,31 +80,35 @@ func (n *Node) announce(to env.NodeID) {
 }
 
 // EveryNodeKnows reports whether every node of the cluster has a feature, so that messages and commands may use it.
-// A node whose announcement has not arrived counts as not having the feature, with two exceptions. A node that has
-// never taken part in the cluster is ignored, and one that stays away has at least the previous release.
+// A node whose announcement has not arrived counts as not having the feature, unless it has never taken
+// part in the cluster.
 func (n *Node) EveryNodeKnows(f announce.Feature) bool { return n.without(f) == nil && n.Ready() }
 
 // without returns the nodes that have not announced a feature.
 func (n *Node) without(f announce.Feature) (nodes []env.NodeID) {
-	for _, other := range n.nodes() {
-		switch {
-		case other.ID == n.cfg.Node, !n.peers.WasHeard(other.ID) && !n.takesPart(other.ID):
-		case !n.peers.Knows(other.ID, f) && !n.presumes(other.ID, f):
-			nodes = append(nodes, other.ID)
+	for id := range n.otherParticipants {
+		if !n.peers.Knows(id, f) && !n.neverRegistered(id) {
+			nodes = append(nodes, id)
 		}
 	}
 	return nodes
 }
 
-// presumes reports whether a feature may be used without the announcement of a node that stays away.
-func (n *Node) presumes(id env.NodeID, f announce.Feature) bool {
+// otherParticipants yields the other nodes, except those that were never heard and have never taken part.
+func (n *Node) otherParticipants(yield func(env.NodeID) bool) {
+	for _, other := range n.nodes() {
+		counts := other.ID != n.cfg.Node && (n.peers.WasHeard(other.ID) || n.takesPart(other.ID))
+		if counts && !yield(other.ID) {
+			return
+		}
+	}
+}
+
+// neverRegistered reports whether a node stays away and is missing in the metadata, so that it holds up no feature.
+func (n *Node) neverRegistered(id env.NodeID) bool {
 	switch m := n.managed; {
-	case f == announce.Notes: // the caller needs the announcement itself
+	case n.peers.HasAnnounced(id) || !n.staysAway(id, n.env.Clock.Monotonic()):
 		return false
-	case n.peers.Note(id) != nil || !n.staysAway(id, n.env.Clock.Monotonic()):
-		return false
-	case f <= announce.LastReleased:
-		return true
 	case m == nil || m.state == nil || m.caughtUp != m.metadata.opens: // an old copy of the metadata may lack the node
 		return false
 	default:
@@ -114,6 +116,20 @@ func (n *Node) presumes(id env.NodeID, f announce.Feature) bool {
 		return !registered
 	}
 }
+
+// AwaitsAnnouncement reports whether the answer of EveryNodeKnows may be about to change, because a node has not
+// announced itself yet and may be starting. That lasts for a few seconds.
+func (n *Node) AwaitsAnnouncement() bool {
+	for id := range n.otherParticipants {
+		if !n.peers.HasAnnounced(id) && !n.staysAway(id, n.env.Clock.Monotonic()) {
+			return true
+		}
+	}
+	return !n.Ready()
+}
+
+// muteAfter is how long a node that is starting may need to announce itself.
+const muteAfter = 2 * peers.AnnounceEvery
 
 // staysAway reports whether a node has been silent for longer than one that is just starting. The silence of a node
 // that was never heard counts from the start of this one.
@@ -136,14 +152,19 @@ func (n *Node) maySoonAnnounce(id env.NodeID, now time.Duration) bool {
 	if n.peers.WasHeard(id) {
 		since = n.peers.HeardAt(id)
 	}
-	return n.peers.Note(id) == nil && now-since < muteAfter && !n.hasNoClock(id, now)
+	return n.peers.Note(id) == nil && now-since < muteAfter
 }
 
 // StateVersion returns the newest version of the rules of a user's state machine that all nodes know (see
 // Config.StateVersion). It returns 0 while the announcement of a node is missing.
 func (n *Node) StateVersion() uint64 {
-	if !n.EveryNodeKnows(announce.Notes) {
+	if !n.Ready() {
 		return 0
+	}
+	for id := range n.otherParticipants {
+		if !n.peers.HasAnnounced(id) {
+			return 0
+		}
 	}
 	version := n.cfg.StateVersion
 	for _, note := range n.peers.Notes {
@@ -151,13 +172,6 @@ func (n *Node) StateVersion() uint64 {
 		version = min(version, its)
 	}
 	return version
-}
-
-// answersSharedHeartbeats is the argument of replica.Idle.ShareHeartbeats. A node that runs and announces nothing
-// has the first release.
-func (n *Node) answersSharedHeartbeats(node env.NodeID) (knows, announced bool) {
-	runs := n.peers.HeardWithin(node, peers.AnnounceEvery, n.env.Clock.Monotonic())
-	return n.peers.Knows(node, announce.SharedHeartbeats), runs || n.peers.Note(node) != nil
 }
 
 // hasFeature reports whether another node has announced its features, and whether f is among them.

@@ -33,7 +33,7 @@ func (n *Node) peerClocks() (all []clocks.Peer) {
 		case announced:
 			clock := clocks.Clock{Wall: offset, Step: n.peers.Note(other.ID).Step}
 			all = append(all, clocks.Peer{Clock: clock, Announced: true})
-		case n.takesPart(other.ID) && !n.hasNoClock(other.ID, n.env.Clock.Monotonic()):
+		case n.takesPart(other.ID):
 			all = append(all, clocks.Peer{HeardAt: n.peers.HeardAt(other.ID)})
 		}
 	}
@@ -95,16 +95,3 @@ func (n *Node) giveUpLeading(now time.Duration) {
 		}
 	}
 }
-
-// hasNoClock is called for a node that has not announced its clock. It returns true if the node has
-// been sending frames for longer than muteAfter. The node then evidently runs the first release of
-// this program, which never announces its clock.
-func (n *Node) hasNoClock(node env.NodeID, now time.Duration) bool {
-	p, heard := n.peers.Process(node)
-	return heard && now-p.Began > muteAfter && now-p.Heard < muteAfter
-}
-
-// muteAfter is how long another node may send frames without announcing its clock. After that,
-// this node assumes that the other node runs the first release of this program, which never
-// announces clocks.
-const muteAfter = 2 * peers.AnnounceEvery

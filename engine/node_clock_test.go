@@ -202,7 +202,7 @@ func TestNodesThatNeverStartedHaveNoClock(t *testing.T) {
 	if p := w.nodes[0].node.Metadata([]string{"a"}).Partitions[0]; p.LogStart != 1 {
 		t.Errorf("a record of eleven minutes ago is there: the log has offsets %d to %d", p.LogStart, p.HighWatermark)
 	}
-	if !w.nodes[0].node.EveryNodeKnows(announce.Notes) {
+	if !w.nodes[0].node.EveryNodeKnows(announce.TimedIDs) {
 		t.Error("a feature waits for nodes that may never start")
 	}
 }

@@ -5,11 +5,9 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/record"
-	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // firstBatch returns the first batch of a producer, with a timestamp of some hours after 1970.
@@ -77,34 +75,19 @@ func TestProducersExpireByTheLeadersTime(t *testing.T) {
 	}
 }
 
-func TestTheLeadersTimeWaitsForOldNodes(t *testing.T) {
-	w, _ := withOldNode(t, announce.ProducerTime)
+func TestOnlyLogsWithProducersGetTheLeadersTime(t *testing.T) {
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
 	w.administer(metadata.CreateTopic{Name: "t", Partitions: 3, Factor: 3})
-	led := int32(0) // a partition that an upgraded node leads; in this test, the old node only pretends to be old
 	w.sleep(5 * time.Second)
-	for !w.leadsWithoutFeature(led) {
-		led++
-	}
-	w.produceBatch("t", led, firstBatch(1, 1))
+	w.produceBatch("t", 1, firstBatch(1, 1))
 	w.sleep(time.Minute)
 	for _, p := range w.producersOf("t") {
-		if p.Told != 0 || p.Limit != wal.DefaultMaxProducers {
-			t.Fatalf("before the upgrade: %+v", p)
+		if (p.Told == 1 && p.Limit == producer.MostProducers) != (p.Partition == 1) {
+			t.Errorf("only the log with a producer must have the time: %+v", p)
 		}
 	}
-	w.rewrite = nil
-	w.sleep(time.Minute)
-	for _, p := range w.producersOf("t") {
-		if (p.Told == 1 && p.Limit == producer.MostProducers) != (p.Partition == led) {
-			t.Errorf("after the upgrade, only the log with a producer must have the time: %+v", p)
-		}
-	}
-}
-
-// leadsWithoutFeature reports whether the leader of a partition of "t" has heard that a node lacks ProducerTime.
-func (w *world) leadsWithoutFeature(number int32) bool {
-	leader := w.leader().node.Metadata([]string{"t"}).Partitions[number].Leader
-	return !w.nodes[leader-1].node.EveryNodeKnows(announce.ProducerTime)
 }
 
 func TestAHangingTransactionIsShown(t *testing.T) {

@@ -14,14 +14,11 @@ type PeerProgram struct {
 
 // PeerPrograms yields the other nodes of the cluster, except those that have never taken part in it.
 func (n *Node) PeerPrograms(yield func(PeerProgram) bool) {
-	for _, other := range n.nodes() {
-		if other.ID == n.cfg.Node || (!n.peers.WasHeard(other.ID) && !n.takesPart(other.ID)) {
-			continue
-		}
-		p := PeerProgram{Node: other.ID}
-		if note := n.peers.Note(other.ID); note != nil {
+	for id := range n.otherParticipants {
+		p := PeerProgram{Node: id}
+		if note := n.peers.Note(id); note != nil {
 			p.Program = note.Program
-			p.Heard = !n.peers.IsDisconnected(other.ID)
+			p.Heard = !n.peers.IsDisconnected(id)
 		}
 		if !yield(p) {
 			return

@@ -4,10 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/internal/nodeview"
-	"github.com/lockstep-log/lockstep/engine/internal/peers"
 	"github.com/lockstep-log/lockstep/engine/readiness"
 )
 
@@ -41,10 +39,6 @@ func newReadiness(n *Node, view *nodeview.View) *readiness.Tracker {
 		Staged:  func(g env.GroupID) int64 { return n.ship.Progress(g) },
 		Fetched: func() int64 { return n.ship.Stats().ReceivedBytes },
 		ReadIndex: func(g env.GroupID, timeout time.Duration, done func(uint64, bool)) {
-			if p := n.byGroup[g]; p != nil && p.serves() && p.replica.Current() && n.givesNoIndex(p.leader()) {
-				done(p.replica.AppliedIndex(), true) // the vote and the in-sync set have to do
-				return
-			}
 			n.ReadIndex(g, timeout, func(r ProposeResponse) { done(r.Index, r.Err == None) })
 		},
 		Publish: n.publishState,
@@ -82,11 +76,4 @@ func (n *Node) tellPort() {
 		n.announcing.portOpen = open
 		n.events.KnowsCluster(open)
 	}
-}
-
-// givesNoIndex reports whether a node runs, but with a release that does not know the request.
-func (n *Node) givesNoIndex(node env.NodeID) bool {
-	now := n.env.Clock.Monotonic()
-	runs := node != n.cfg.Node && n.peers.ConnectedAndHeardWithin(node, peers.MissedAfter, now)
-	return runs && !n.maySoonAnnounce(node, now) && !n.peers.Knows(node, announce.Requests)
 }

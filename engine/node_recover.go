@@ -29,7 +29,7 @@ func (n *Node) recover(t *env.Task) error {
 	if n.cfg.Idle.IdleAfter != 0 {
 		n.idle = replica.NewIdle(n.env, n.cfg.idle(replica.Life(j.Disk(), j.Incarnation())), n.replicaOf, n.Send)
 		n.idle.Dropped = &n.dropped
-		n.idle.ShareHeartbeats(n.cfg.ElectionTicks, n.answersSharedHeartbeats)
+		n.idle.ShareHeartbeats(n.cfg.ElectionTicks)
 	}
 	groups := j.Groups()
 	if err := n.open(t, groups); err != nil {

@@ -125,31 +125,6 @@ func TestASnapshotCannotOutrunItsWitness(t *testing.T) {
 	three.endsAsSnapshot()
 }
 
-// TestAReleasedNodeIsNoSnapshot removes the stamps from the frames of a node for a while, as if it had gone
-// back to a release without them.
-func TestAReleasedNodeIsNoSnapshot(t *testing.T) {
-	w, _ := snapshotWorld(t, false)
-	one, three := w.nodes[0], w.nodes[2]
-	one.crash()
-	w.rewrite = func(from env.NodeID, b []byte) []byte {
-		f, err := wire.Decode(b)
-		if err != nil || from != three.id {
-			return b
-		}
-		f.Stamp = wire.Stamp{}
-		return wire.AppendFrame(nil, &f)
-	}
-	three.restart()
-	w.produce("t", 0, "three")
-	w.rewrite = nil
-	three.crash()
-	three.disk.LoseEntry("journal.witness") // the release erases the history
-	three.start()
-	if at := w.produce("t", 0, "four"); at != 3 || three.failed != nil {
-		t.Errorf("the fourth record is at %d; the node has ended with %v", at, three.failed)
-	}
-}
-
 func TestAProcessThatWentBackEnds(t *testing.T) {
 	w, _ := snapshotWorld(t, false)
 	w.rewrite = func(from env.NodeID, b []byte) []byte {

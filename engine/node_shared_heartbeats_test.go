@@ -8,7 +8,6 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/quiet"
 	"github.com/lockstep-log/lockstep/engine/wire"
@@ -67,11 +66,6 @@ func TestManyAwakeGroupsShareTheirHeartbeats(t *testing.T) {
 	if heartbeats, lists := awake(t, awakeGroups+1).traffic(); heartbeats == 0 || lists != 0 {
 		t.Errorf("with too few groups: %d heartbeats and %d lists", heartbeats, lists)
 	}
-	w := awake(t, 1)
-	w.withoutFeature(3, announce.SharedHeartbeats)
-	if heartbeats, lists := w.traffic(); heartbeats == 0 || lists != 0 {
-		t.Errorf("to an older node: %d heartbeats and %d lists", heartbeats, lists)
-	}
 }
 
 func TestSharedHeartbeatsDoNotDelayAFailover(t *testing.T) {
@@ -99,7 +93,7 @@ func TestALeaderThatGetsNoSharedAnswersStepsDown(t *testing.T) {
 	}
 }
 
-func TestANodeThatAnnouncesNothingGetsRaftsHeartbeats(t *testing.T) {
+func TestANodeWhoseAnnouncementsAreLostCatchesUp(t *testing.T) {
 	w := awake(t, 1)
 	w.startWithOneLeader()
 	w.loseIf(func(from, _ env.NodeID, m wire.Message) bool {

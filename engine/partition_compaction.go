@@ -4,10 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/direct"
 	"github.com/lockstep-log/lockstep/engine/env"
-	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/replica"
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
@@ -67,9 +65,7 @@ func (p *partition) compact(nowMs int64) {
 	if !ok || p.checkLeader() != nil {
 		return
 	}
-	if _, own := p.configs.Get(metadata.SegmentMs); own || set.Compact || p.node.EveryNodeKnows(announce.Compaction) {
-		p.propose(log.Seal(nowMs, set.SegmentMs), &p.compaction.sealing)
-	}
+	p.propose(log.Seal(nowMs, set.SegmentMs), &p.compaction.sealing)
 	now := p.node.env.Clock.Monotonic()
 	full := p.node.space.out || p.mostFull()
 	if full {
@@ -86,7 +82,7 @@ func (p *partition) compact(nowMs int64) {
 	case set.Compact && (log.Planned() || (now >= p.compaction.after && !p.waitsForSnapshot(now))):
 		p.propose(log.NextCompaction(nowMs, p.node.clock.UnixMs(p.node.clock.Time().Latest), wal.CompactionSettings{
 			MinDirtyMillionths: set.MinDirtyRatio, DeleteRetentionMs: set.DeleteRetentionMs, MinLagMs: set.MinLagMs,
-			Plain: p.node.EveryNodeKnows(announce.PlainRewrites), Whole: p.node.EveryNodeKnows(announce.WholeCompaction),
+			Plain: true, Whole: true,
 		}), &p.compaction.proposing)
 	}
 }

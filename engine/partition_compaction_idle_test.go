@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
@@ -98,18 +97,6 @@ func TestCompactionNeedsNoFurtherRecord(t *testing.T) {
 			w.wantRecords("kept=1", "next=2")
 		})
 	}
-}
-
-func TestTheLastSegmentWaitsForOldNodes(t *testing.T) {
-	w, old := withOldNode(t, announce.WholeCompaction)
-	w.writeAndDelete(erasing)
-	w.sleep(100 * time.Second)
-	w.wantRecords("user=secret", "kept=1", "user=")
-	old.crash()
-	w.rewrite = nil
-	old.start()
-	w.sleep(100 * time.Second)
-	w.wantRecords("kept=1")
 }
 
 func TestRetentionNeedsNoFurtherRecord(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/engine/wal"
@@ -179,11 +178,12 @@ func TestShortSegmentsAreCompacted(t *testing.T) {
 }
 
 // TestDeletedRecordsOfCompressedBatchesGo deletes a key whose old records are in a compressed batch that
-// becomes larger without them. While one node runs an earlier release, they stay. Once it is upgraded,
-// they must go, although nobody writes to the topic any more.
+// becomes larger without them. They must go on every node.
 func TestDeletedRecordsOfCompressedBatchesGo(t *testing.T) {
 	shorttest.Skip(t)
-	w, old := withOldNode(t, announce.PlainRewrites)
+	w := newManaged(t, 3, nil)
+	w.formatAndStart()
+	w.active(3)
 	w.administer(metadata.CreateTopic{Name: "a", Partitions: 1, Factor: 3, Configs: []metadata.Setting{
 		{Key: metadata.CleanupPolicy, Value: metadata.PolicyCompact}, {Key: metadata.SegmentMs, Value: 1000},
 	}})
@@ -210,13 +210,6 @@ func TestDeletedRecordsOfCompressedBatchesGo(t *testing.T) {
 		}
 		return all, alice
 	}
-	w.sleep(5 * time.Minute)
-	if all, alice := count(old); all != 202 || alice != 101 {
-		t.Errorf("%d records, %d of them with the deleted key; an old node can only keep all 202", all, alice)
-	}
-	old.crash()
-	w.rewrite = nil
-	old.start()
 	w.sleep(5 * time.Minute)
 	for _, h := range w.nodes {
 		if all, alice := count(h); all != 102 || alice != 1 {

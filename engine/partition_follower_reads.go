@@ -6,7 +6,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 )
 
@@ -67,7 +66,7 @@ func (p *partition) refer(f *fetch) bool {
 func (p *partition) followerFor(r *FetchRequest) env.NodeID {
 	n, lag := p.node, p.readerLag()/2
 	nodes := slices.DeleteFunc(p.replica.CloseFollowers(make([]env.NodeID, 0, 8), lag), func(id env.NodeID) bool {
-		return !n.knowsFollowerReads(id) || !n.inRack(id, r.Rack) ||
+		return !n.inRack(id, r.Rack) ||
 			!n.peers.ConnectedAndHeardWithin(id, lag, n.env.Clock.Monotonic()) || !n.reachable(id, r)
 	})
 	if len(nodes) == 0 {
@@ -153,9 +152,9 @@ func (n *Node) wayBack(r *FetchRequest, a *FetchResponse) env.NodeID {
 		return 0
 	}
 	// This node does not know the leader. A replica in another rack leads, or names the leader, or makes the
-	// client pause, so the client does not go round in circles. An older program would name nobody, and keep it.
+	// client pause, so the client does not go round in circles.
 	for _, id := range n.placedOn(r.Topic, r.Partition) {
-		if !n.inRack(id, r.Rack) && n.knowsFollowerReads(id) && n.reachable(id, r) {
+		if !n.inRack(id, r.Rack) && n.reachable(id, r) {
 			return id
 		}
 	}
@@ -175,10 +174,6 @@ func (n *Node) placedOn(topic string, number int32) (nodes []env.NodeID) {
 		nodes = append(nodes, one.Node)
 	}
 	return nodes
-}
-
-func (n *Node) knowsFollowerReads(id env.NodeID) bool {
-	return n.peers.Knows(id, announce.FollowerReads)
 }
 
 func (n *Node) inRack(id env.NodeID, rack string) bool {

@@ -2,12 +2,12 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quiet"
@@ -125,19 +125,22 @@ func cutOffFollower(w *world, f *host) {
 }
 
 // TestAFollowerWithoutALeaderNamesANodeThatKnowsTheWay matters to franz-go. It stays at a node that refuses a fetch
-// without naming another one, as an older program does.
+// without naming another one.
 func TestAFollowerWithoutALeaderNamesANodeThatKnowsTheWay(t *testing.T) {
 	w, l, f := rackWorld(t)
 	epoch := l.statusOf("t", 0).LeaderEpoch
 	var others []env.NodeID
 	w.eachOther(f, func(h *host) { others = append(others, h.id) })
-	w.withoutFeature(others[0], announce.FollowerReads)
 	w.sleep(3 * time.Second)
 	cutOffFollower(w, f)
 	w.sleep(5 * time.Second)
-	wantRead(t, "beside an older program", f.readIn(f, 0, epoch), engine.NotLeaderOrFollower, others[1], false)
-	w.sleep(time.Minute)
-	wantRead(t, "when all others seem offline", f.readIn(f, 0, epoch), engine.NotLeaderOrFollower, others[1], false)
+	for _, when := range []string{"at first", "when all others seem offline"} {
+		a := f.readIn(f, 0, epoch)
+		if a.Err != engine.NotLeaderOrFollower || !slices.Contains(others, a.ReadFrom) {
+			t.Errorf("%s: %+v", when, a)
+		}
+		w.sleep(time.Minute)
+	}
 }
 
 func TestAFollowerThatFallsBehindSendsItsReadersBack(t *testing.T) {
@@ -187,11 +190,4 @@ func TestAFollowerThatLeavesSendsItsReadersBack(t *testing.T) {
 	wantRead(t, "waiting fetch", waiting.response, engine.NotLeaderOrFollower, 0, false)
 	s = f.statusOf("t", 0)
 	wantRead(t, "later fetch", f.readIn(f, 1, s.LeaderEpoch), engine.NotLeaderOrFollower, s.Leader, false)
-}
-
-func TestALeaderRefersNobodyToAnOlderProgram(t *testing.T) {
-	w, l, f := rackWorld(t)
-	w.withoutFeature(f.id, announce.FollowerReads)
-	w.sleep(3 * time.Second)
-	wantRead(t, "leader", l.readIn(f, 0, -1), engine.None, 0, true)
 }

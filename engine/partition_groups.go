@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/internal/transactions"
@@ -70,11 +69,10 @@ func (p *partition) coordinate() {
 		c.coordinator = groups.New(groups.Host{
 			Clock:   coordinatorClock{p.node.env.Clock, p},
 			Entropy: p.node.env.Entropy, State: machine.State, NowMs: p.node.clock.NowMs,
-			KnowsRetention: func() bool { return p.node.EveryNodeKnows(announce.OffsetRetention) },
-			Session:        cmp.Or(p.node.cfg.ConsumerSession, defaultConsumerSession),
-			Retention:      p.node.cfg.OffsetRetention,
-			MaxBytes:       func() int { return p.node.settings.leastBatch },
-			Topics:         func() groups.Topics { return subscribable{p.node.managed.current()} },
+			Session:   cmp.Or(p.node.cfg.ConsumerSession, defaultConsumerSession),
+			Retention: p.node.cfg.OffsetRetention,
+			MaxBytes:  func() int { return p.node.settings.leastBatch },
+			Topics:    func() groups.Topics { return subscribable{p.node.managed.current()} },
 			Deleted: func(topic uint64) bool {
 				s := p.node.managed.current()
 				return s != nil && s.Deleted(metadata.TopicID(topic))

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/direct"
 	"github.com/lockstep-log/lockstep/engine/producer"
 	"github.com/lockstep-log/lockstep/engine/record"
@@ -30,13 +29,13 @@ func (n *Node) producerTime() producer.Time {
 
 // expireProducers gives the time to the logs that this node leads, if they need it.
 func (n *Node) expireProducers() {
-	now, known := n.producerTime(), n.EveryNodeKnows(announce.ProducerTime)
+	now := n.producerTime()
 	for p := range n.hosted() {
 		log, ok := p.log.(producerLog)
 		if !ok || p.ended || !p.leads() || p.checkLeader() != nil {
 			continue
 		}
-		if s := log.ProducerStats(); s.Told == 0 && s.Count > 0 && known || s.Told > 0 && log.TimeDue(now) {
+		if s := log.ProducerStats(); (s.Told == 0 && s.Count > 0) || (s.Told > 0 && log.TimeDue(now)) {
 			p.tellTime(now)
 		}
 	}
@@ -50,7 +49,7 @@ func (p *partition) tellTimeBefore(h *record.Header) {
 		return
 	}
 	s := log.ProducerStats()
-	if s.Told == 0 && (s.Count > 0 || h.ProducerID != producer.None) && p.checkLeader() == nil && p.node.EveryNodeKnows(announce.ProducerTime) {
+	if s.Told == 0 && (s.Count > 0 || h.ProducerID != producer.None) && p.checkLeader() == nil {
 		p.tellTime(p.node.producerTime())
 	}
 }

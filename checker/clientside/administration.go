@@ -35,7 +35,7 @@ var (
 	})
 	VersionUnreported = excuse.Declare(excuse.Excuse{
 		Name: "version-unreported", Oracles: []string{OracleAdministration},
-		When:  "a change is refused or not shown, because a node that is down may not have reported that its version knows it",
+		When:  "new partitions are refused, because a node that is down has not reported that its version can add them",
 		Until: "the cluster has recovered from all faults",
 	})
 	// NodesUnknown covers several of the intervals of two seconds at which nodes tell each other their addresses.

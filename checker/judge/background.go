@@ -104,12 +104,6 @@ var (
 			"not been sending snapshots without a fault for longer than `step-time` gives a replica to fetch the log",
 		For: 3 * time.Second,
 	})
-	versionUnknown = excuse.Declare(excuse.Excuse{
-		Name: "version-unknown", Oracles: []string{OracleBackground},
-		When:        "the last segment has ended, but a node may run a release that cannot compact it",
-		Until:       "the leader has heard the version of every node",
-		EngineLimit: true,
-	})
 	compactionsRepeated = excuse.Declare(excuse.Excuse{
 		Name: "compactions-repeated", Oracles: []string{OracleBackground, oracleTombstones},
 		When:        "the leader has applied several compactions without having written their files, as a new replica does, and still lacks some",
@@ -213,7 +207,7 @@ func (c *Jobs) judgeJobs(g *view.Group) {
 		return
 	}
 	_, compacted := c.model(g).Compacted()
-	segments = c.closed(g, log, segments)
+	segments = closedSegments(log, segments)
 	compacted += work.sealed.look(log.StartOffset(), segments)
 	c.judgeJob(g, compactionJob, excuse.Task{Due: c.dirty(g, segments), Progress: compacted, PlusNs: int64(rewrite)})
 	c.judgeJob(g, tombstoneJob, c.tombstoneTask(g, learnTheTime+2*rewrite))

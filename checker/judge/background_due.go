@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker/excuse"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/wal"
 	"github.com/lockstep-log/lockstep/sim/cluster/view"
 	"github.com/lockstep-log/lockstep/sim/world"
@@ -36,12 +35,10 @@ func (c *Jobs) exceeds(g *view.Group, set wal.Settings, segments []wal.SegmentIn
 	return set.RetentionMs > 0 && !untimed && largest != math.MinInt64 && largest < beforeMs
 }
 
-// closed returns the segments that compaction has to cover. The last one is among them once it has ended, although
-// no record follows it.
-func (c *Jobs) closed(g *view.Group, log view.Log, segments []wal.SegmentInfo) []wal.SegmentInfo {
-	clean, _ := c.model(g).Compacted()
-	known := clean == log.EndOffset() || g.Leader.Host.Process.Node.EveryNodeKnows(announce.WholeCompaction)
-	if len(segments) == 0 || (log.Sealed() && !c.found.Excuses(OracleBackground, versionUnknown, !known)) {
+// closedSegments returns the segments that compaction has to cover. The last one is among them once it has ended,
+// although no record follows it.
+func closedSegments(log view.Log, segments []wal.SegmentInfo) []wal.SegmentInfo {
+	if len(segments) == 0 || log.Sealed() {
 		return segments
 	}
 	return segments[:len(segments)-1]

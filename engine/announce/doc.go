@@ -5,11 +5,14 @@
 //
 // # Why it exists
 //
-// During a rolling upgrade, nodes of different versions serve together. If a frame contains an
+// During a rolling upgrade, nodes of this version and of the previous release serve together. If a frame contains an
 // unknown kind of control message (a message of the engine, not of raft), or an unknown field of a
 // message, the receiver drops the whole frame (package wire). If a node applies an unknown metadata
 // command, it panics. So a new message or command may be sent only after every node has announced
 // that it supports the feature.
+//
+// What the previous release knows needs no such care. Nodes of earlier releases are refused when they
+// connect (package adapter/rpc), so the engine never hears them.
 //
 // # Promises
 //
@@ -24,7 +27,8 @@
 //     it returns false, do what the release does. It returns false until every node has sent its
 //     announcement to this one. An announcement is forgotten when its node restarts, because the node
 //     may return with an older program. Nodes that have never started do not count. After the release,
-//     raise LastReleased: a node that is down then no longer holds up the feature.
+//     raise LastReleased, and delete the feature with all code that waits for it. Keep the code that
+//     applies what was written without it, because old journals have such entries.
 //  4. Use the feature in newFeatures (cmd/adapter/released_features_test.go), where it has to wait for
 //     the last node, and then to work. This replaces the nodes of a released cluster one by one:
 //     LOCKSTEP_E2E=1 go test ./cmd/adapter -run 'Upgrade|ReleasedNode'

@@ -17,57 +17,18 @@ var ErrMalformed = errors.New("announce: malformed note")
 // other the numbers of their features, so a number must not change after a release.
 type Feature uint8
 
-// These are the features of this program that nodes announce. A new one goes at the end.
+// PreviousRelease is the oldest release whose nodes can work beside this program.
+const PreviousRelease = "0.8.0"
+
+// LastReleased is the newest feature of PreviousRelease. Every node has it and those before it, because package
+// adapter/rpc refuses other peers, so they need no names. Nodes still announce them: those of that release wait for it.
+const LastReleased Feature = 16
+
+// These are the features that the previous release lacks. A new one goes at the end.
 const (
-	// Notes means that the program can encode and decode a Note. Every program that contains this
-	// package has this feature.
-	Notes Feature = iota
-	// Compaction means that the program knows the settings of compaction (metadata.NeedsCompaction),
-	// and can execute the commands that compact a log.
-	Compaction
-	// Groups means that the program can store consumer groups (metadata.CreateTopic.Groups), of the
-	// classic and of the consumer protocol.
-	Groups
-	// Access means that the program knows users, access rules and quotas (metadata.NeedsAccess).
-	Access
-	// GivenSettings means that the program stores the settings of a topic as they were given, next to
-	// the values that the engine uses.
-	GivenSettings
-	// OffsetRetention means that the program knows commits that say how long the offset is kept.
-	OffsetRetention
-	// PlainRewrites means that the program knows compactions that write changed batches without
-	// compression, so that every record that has to go is removed.
-	PlainRewrites
-	// Requests means that the program serves requests that another node has passed on to the leader of a
-	// group (engine.Node.Execute).
-	Requests
-	// Transactions means that the program knows the commands of transactions (metadata.EnableTransactions).
-	Transactions
-	// ProducerTime means that the program knows the command that gives a log the leader's time, by which its
-	// idempotent producers expire.
-	ProducerTime
-	// Comparison means that the program compares replicas (wire.DigestRequest), and stops a log whose
-	// replicas differ.
-	Comparison
-	// Waits means that the program serves requests that wait for an index (wire.AwaitIndex).
-	// It also holds commands back while another node makes a backup (engine.Node.Hold).
-	Waits
-	// FollowerReads means that the program's followers serve the clients in their rack (engine.FetchRequest.Rack).
-	FollowerReads
-	// Stamps means that the program knows commands of a user's state that say since when they are being
-	// repeated (package internal/replicated).
-	Stamps
-	// SharedHeartbeats means that the program answers lists of heartbeats (wire.Heartbeats).
-	SharedHeartbeats
-	// WholeCompaction means that the program can compact the last segment of a log once that segment has ended,
-	// and knows batches from which compaction has removed all records.
-	WholeCompaction
-	// Links means that the program announces itself twice a second in every kind of cluster, and takes
-	// part in probes (wire.Probe).
-	Links
 	// RevisedCommands means that the program knows the metadata commands, and the versions of them, that came
 	// after release 0.8.0.
-	RevisedCommands
+	RevisedCommands = LastReleased + 1 + iota
 	// ClockSteps means that the program announces Note.Step.
 	ClockSteps
 	// TimedIDs means that the program keeps the ids of a user's commands for a time, and refuses an id that was used
@@ -76,17 +37,6 @@ const (
 
 	featureCount
 )
-
-// PreviousRelease is the oldest release whose nodes can work beside this program.
-const PreviousRelease = "0.8.0"
-
-// LastReleased is the newest feature of PreviousRelease. Every node has it and those before it, because package
-// adapter/rpc refuses other peers.
-const LastReleased = Links
-
-// Exact means that the program reads the exact encoding of a user's state, and time zones in commands and results
-// (package internal/stable). No release has only one of Exact and Waits, so they have one number.
-const Exact = Waits
 
 // Features is a set of features.
 type Features uint64

@@ -84,8 +84,7 @@ func Differences(own []Setting, others []Peer) (out []Difference) {
 
 // Least returns the smallest value that a setting has on any node, and the id of a node with this
 // value. The parameters `self` and `own` are the id and the value of this node. Least ignores nodes
-// that have not announced the setting. They run an early version, which requires the same value on
-// all nodes, so their value must be equal to that of this node.
+// that have not announced the setting.
 func Least(key uint64, self, own uint64, others []Peer) (value, node uint64) {
 	value, node = own, self
 	for _, peer := range others {

@@ -38,10 +38,6 @@
 // to wait until enough other nodes have reported their clocks. Nodes wait a day for the clock of a
 // silent node. After that they decide without it.
 //
-// Nodes of the first release do not report their clocks. The rule ignores these nodes, and n does
-// not include them. A node that is upgraded first therefore uses its own clock, as the first
-// release does.
-//
 // # Promises
 //
 //   - No record is deleted because of its age before it is old enough by the clocks of a majority.

@@ -61,9 +61,6 @@ type Host struct {
 	// Retention is how long committed offsets stay after the last member has left the group, or after
 	// the last commit if the group never had members. 0 means usualRetention.
 	Retention time.Duration
-	// KnowsRetention reports whether all replicas know commits that say how long an offset is kept. If it
-	// is nil or returns false, CommitRequest.RetentionMs is ignored.
-	KnowsRetention func() bool
 	// NowMs returns the time of day in milliseconds since the Unix epoch.
 	NowMs func() int64
 }
@@ -325,7 +322,7 @@ func (c *Coordinator) Commit(r CommitRequest, done func([]Code)) {
 
 // expiry returns the value of Offset.ExpiresMs for a commit.
 func (c *Coordinator) expiry(r *CommitRequest, nowMs int64) int64 {
-	if r.RetentionMs == nil || c.host.KnowsRetention == nil || !c.host.KnowsRetention() {
+	if r.RetentionMs == nil {
 		return 0
 	}
 	return nowMs + min(*r.RetentionMs, math.MaxInt64-nowMs)

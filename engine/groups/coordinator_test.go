@@ -39,7 +39,6 @@ type world struct {
 	largest int           // size of the largest entry that the replicas accept
 	deleted uint64        // id of a topic that was deleted
 	topics  topics
-	old     bool // some replicas do not know how long a client wants to keep offsets
 }
 
 func newWorld(t *testing.T) *world {
@@ -66,13 +65,12 @@ func (w *world) elect() {
 	w.elections++ // seeds the next coordinator, so that no two draw the same random numbers
 	w.c = groups.New(groups.Host{
 		Clock: w.loop, Entropy: w.k.Rand("ids", w.elections), State: func() *groups.State { return w.state },
-		Session:        w.session,
-		NowMs:          func() int64 { return w.k.Now() / 1e6 },
-		MaxBytes:       func() int { return w.largest },
-		KnowsRetention: func() bool { return !w.old },
-		Topics:         func() groups.Topics { return &w.topics },
-		Deleted:        func(topic uint64) bool { return topic != 0 && topic == w.deleted },
-		InDoubt:        func() bool { return len(w.delayed) > 0 },
+		Session:  w.session,
+		NowMs:    func() int64 { return w.k.Now() / 1e6 },
+		MaxBytes: func() int { return w.largest },
+		Topics:   func() groups.Topics { return &w.topics },
+		Deleted:  func(topic uint64) bool { return topic != 0 && topic == w.deleted },
+		InDoubt:  func() bool { return len(w.delayed) > 0 },
 		Propose: func(data []byte, done func(groups.Code)) {
 			if len(data) > w.largest {
 				w.t.Errorf("an entry has %d bytes", len(data))
@@ -435,10 +433,8 @@ func TestClientsSayHowLongOffsetsAreKept(t *testing.T) {
 		})
 		w.sleep(time.Second)
 	}
-	w.old = true
-	put("g", 0, new(hour))
+	put("g", 0, nil)
 	released := w.state.Save(nil)[0]
-	w.old = false
 	put("g", 1, nil)
 	if now := w.state.Save(nil)[0]; now != released {
 		t.Errorf("without such offsets, the state has the format %d instead of %d", now, released)

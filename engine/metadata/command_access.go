@@ -167,13 +167,7 @@ func (s *State) Users() access.Users { return s.users }
 // Rules returns the access rules of the cluster.
 func (s *State) Rules() access.Rules { return s.rules }
 
-// HasAccess reports whether the state has users, access rules or quotas. Nodes without the feature
-// announce.Access cannot read such a state.
+// HasAccess reports whether the state has users, access rules or quotas.
 func (s *State) HasAccess() bool {
 	return len(s.users.All())+len(s.rules.All())+len(s.quotas.All()) > 0
-}
-
-// NeedsAccess reports whether a node needs the feature announce.Access to read the command.
-func NeedsAccess(c Command) bool {
-	return c.kind() >= kindAlterUser && c.kind() <= kindAlterQuota
 }

@@ -66,42 +66,6 @@ func anyLater(set []Setting, unset []Key) bool {
 	return slices.ContainsFunc(set, func(s Setting) bool { return s.Key.later() }) || slices.ContainsFunc(unset, Key.later)
 }
 
-// NeedsCompaction reports whether a node needs the feature announce.Compaction to read the command.
-func NeedsCompaction(c Command) bool {
-	return c.kind() == kindCreateTopicLater || c.kind() == kindAlterTopicLater
-}
-
-// WithoutDefaults shortens a command, so that nodes of the first release may be able to read it. It
-// looks only at the settings that the first release does not know. If the command unsets such a
-// setting, or sets it to its default, that part is left out.
-//
-// Call it only while State.NeedsCompaction returns false. No topic has such a setting then, so the
-// parts that are left out would change nothing.
-func WithoutDefaults(c Command) Command {
-	byDefault := func(s Setting) bool { return s.Key.later() && s == s.Key.Default() }
-	switch c := c.(type) {
-	case CreateTopic:
-		c.Configs = slices.DeleteFunc(slices.Clone(c.Configs), byDefault)
-		return c
-	case AlterTopic:
-		c.Set, c.Unset = slices.DeleteFunc(slices.Clone(c.Set), byDefault), slices.DeleteFunc(slices.Clone(c.Unset), Key.later)
-		return c
-	default:
-		return c
-	}
-}
-
-// NeedsCompaction reports whether the state has a topic with a setting that the first release does
-// not know. Only nodes with the feature announce.Compaction can read such a state.
-func (s *State) NeedsCompaction() bool {
-	for t := range s.Topics() {
-		if anyLater(t.Configs.List(), nil) {
-			return true
-		}
-	}
-	return false
-}
-
 // parsePolicy reads a list of policies. Their order, letter case and spaces do not matter.
 func parsePolicy(text string) (policy int64, bad *Error) {
 	for name := range strings.SplitSeq(text, ",") {

@@ -54,9 +54,6 @@ func TestCompactionSettings(t *testing.T) {
 	if got := compaction(); got != byDefault || (metadata.Configs{}).Compaction() != byDefault {
 		t.Errorf("by default: %+v", got)
 	}
-	if c.NeedsCompaction() {
-		t.Error("a cluster without such settings needs nodes that know them")
-	}
 	c.do(metadata.AlterTopic{Name: "t", Set: []metadata.Setting{
 		{Key: metadata.CleanupPolicy, Value: metadata.PolicyCompact},
 		{Key: metadata.MinDirtyRatio, Value: 0},
@@ -64,11 +61,11 @@ func TestCompactionSettings(t *testing.T) {
 		{Key: metadata.MinCompactionLagMs, Value: 5},
 		{Key: metadata.SegmentMs, Value: 6},
 	}})
-	if got := compaction(); got != (metadata.Compaction{Compact: true, MinLagMs: 5, SegmentMs: 6}) || !c.NeedsCompaction() {
+	if got := compaction(); got != (metadata.Compaction{Compact: true, MinLagMs: 5, SegmentMs: 6}) {
 		t.Errorf("all set: %+v", got)
 	}
 	c.do(metadata.AlterTopic{Name: "t", Unset: metadata.Keys()})
-	if got := compaction(); got != byDefault || c.NeedsCompaction() {
+	if got := compaction(); got != byDefault {
 		t.Errorf("after unset: %+v", got)
 	}
 }

@@ -239,46 +239,7 @@ func (s *State) settingOf(t *Topic, info *Info) Described {
 	return d
 }
 
-// NeedsGiven reports whether a node needs the feature announce.GivenSettings to read the command.
-func NeedsGiven(c Command) bool {
-	return c.kind() == kindCreateTopicGiven || c.kind() == kindAlterTopicGiven
-}
-
-// WithoutGiven shortens a command, so that nodes of the released versions may be able to read it. It
-// leaves out the texts that these versions accept, but do not store. Call it only while
-// State.HasGiven returns false.
-func WithoutGiven(c Command) Command {
-	switch c := c.(type) {
-	case CreateTopic:
-		c.Given = slices.DeleteFunc(slices.Clone(c.Given), func(g Given) bool { return g.lost(c.Configs) })
-		return c
-	case AlterTopic:
-		c.Given = slices.DeleteFunc(slices.Clone(c.Given), func(g Given) bool { return g.lost(c.Set) })
-		c.Forget = nil
-		return c
-	default:
-		return c
-	}
-}
-
-// lost reports whether the released versions accept a text, but do not store it. They use the same
-// value for the setting, or the setting has no effect there.
-func (g Given) lost(list []Setting) bool {
-	info := InfoOf(g.Name)
-	switch {
-	case info == nil:
-		return false
-	case info.Key == 0:
-		return g.Value == info.Default || info.Unused == synced
-	case info.Key == MaxMessageBytes && g.Value == "1048588":
-		return true
-	}
-	released, err := ParseSetting(g.Name, g.Value)
-	return err == nil && slices.Contains(list, released)
-}
-
-// HasGiven reports whether a topic has stored a text. Only nodes with the feature
-// announce.GivenSettings can read such a state.
+// HasGiven reports whether a topic has stored a text.
 func (s *State) HasGiven() bool {
 	for t := range s.Topics() {
 		if len(t.Given) > 0 {

@@ -272,39 +272,6 @@ func TestTextsInAState(t *testing.T) {
 	}
 }
 
-// TestWithoutGiven shortens commands for nodes that do not store the texts of settings.
-func TestWithoutGiven(t *testing.T) {
-	for _, c := range []struct {
-		name, value string
-		known       bool // whether the released version accepts the value and means the same
-	}{
-		{"retention.ms", "604800000", true},
-		{"max.message.bytes", "1048588", true},
-		{"cleanup.policy", "delete,compact", true},
-		{"min.cleanable.dirty.ratio", "0.1234567", true},
-		{"flush.ms", "1000", true},
-		{"preallocate", "false", true},
-		{"preallocate", "true", false},
-		{"retention.ms", "9223372036854775807", false},
-		{"retention.ms", "0", false},
-		{"segment.bytes", "2147483647", false},
-		{"message.timestamp.type", "LogAppendTime", false},
-	} {
-		one, err := metadata.Choose(c.name, c.value)
-		if err != nil {
-			t.Fatal(err)
-		}
-		set, given := metadata.Split([]metadata.Chosen{one})
-		for _, command := range []metadata.Command{
-			metadata.CreateTopic{Name: "t", Configs: set, Given: given}, metadata.AlterTopic{Name: "t", Set: set, Given: given},
-		} {
-			if !metadata.NeedsGiven(command) || metadata.NeedsGiven(metadata.WithoutGiven(command)) == c.known {
-				t.Errorf("%s=%s: %+v becomes %+v", c.name, c.value, command, metadata.WithoutGiven(command))
-			}
-		}
-	}
-}
-
 func TestTooManyOrTooLongTexts(t *testing.T) {
 	c := newCluster(t, "")
 	var many []metadata.Given

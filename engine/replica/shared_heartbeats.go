@@ -59,7 +59,7 @@ func (s *sharing) heard(id env.ReplicaID) {
 // sharesTick reports whether shared heartbeats replace raft's tick. On a leader, it sends them.
 func (r *Replica) sharesTick() bool {
 	s, i := &r.sharing, r.cfg.Idle
-	if i == nil || i.shared.knows == nil {
+	if i == nil || i.shared.roundTicks == 0 {
 		return false
 	}
 	if i.BetweenRounds() {
@@ -109,9 +109,6 @@ func (r *Replica) shareHeartbeats() bool {
 			continue
 		}
 		peer := r.cfg.Idle.shared.peer(m.Node)
-		if peer.older {
-			return false
-		}
 		f := s.follower(m.ID)
 		if f == nil {
 			s.followers = append(s.followers, sharedFollower{id: m.ID})

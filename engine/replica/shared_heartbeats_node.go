@@ -9,31 +9,28 @@ import (
 
 // sharedLists is a node's part in shared heartbeats (shared_heartbeats.go).
 type sharedLists struct {
-	knows             func(env.NodeID) (knows, announced bool) // nil if the node shares no heartbeats
-	crowded           bool                                     // enough replicas were awake at the last tick
-	tickedAt          time.Duration                            // time of that tick; it saves each replica a look at the clock
-	roundTicks        int                                      // ticks from one round of heartbeats to the next
-	replicas, sharing int                                      // replicas that have shared in this round so far, and in the last one
+	crowded           bool          // enough replicas were awake at the last tick
+	tickedAt          time.Duration // time of that tick; it saves each replica a look at the clock
+	roundTicks        int           // ticks from one round of heartbeats to the next; 0 without sharing
+	replicas, sharing int           // replicas that have shared in this round so far, and in the last one
 	peers             []*sharedPeer
 }
 
 // sharedPeer collects the heartbeats of one tick for another node.
 type sharedPeer struct {
 	node       env.NodeID
-	older      bool // its program does not know shared heartbeats
 	heartbeats []byte
 	catchUps   catchUpBudget
 }
 
-// ShareHeartbeats lets the leaders of this node share their heartbeats while many replicas are awake. The
-// function reports whether a node has announced its features, and whether it knows wire.Heartbeats.
-func (i *Idle) ShareHeartbeats(electionTicks int, knows func(env.NodeID) (knows, announced bool)) {
-	i.shared.knows, i.shared.roundTicks = knows, min(max(electionTicks/3, 1), maxPace)
+// ShareHeartbeats lets the leaders of this node share their heartbeats while many replicas are awake.
+func (i *Idle) ShareHeartbeats(electionTicks int) {
+	i.shared.roundTicks = min(max(electionTicks/3, 1), maxPace)
 }
 
 // BetweenRounds reports whether the next tick of the replicas is one without shared heartbeats.
 func (i *Idle) BetweenRounds() bool {
-	return i.shared.knows != nil && i.nodeTicks%i.shared.roundTicks != 0
+	return i.shared.roundTicks != 0 && i.nodeTicks%i.shared.roundTicks != 0
 }
 
 func (s *sharedLists) peer(node env.NodeID) *sharedPeer {
@@ -55,17 +52,12 @@ func (i *Idle) sendShared(now time.Duration) {
 		s.sharing, s.replicas = s.replicas, 0
 	}
 	i.awakeReplicas += s.sharing
-	s.crowded = s.knows != nil && i.cfg.ShareFrom > 0 && i.awakeReplicas >= i.cfg.ShareFrom
+	s.crowded = s.roundTicks != 0 && i.cfg.ShareFrom > 0 && i.awakeReplicas >= i.cfg.ShareFrom
 	for _, p := range s.peers {
-		// A node that has announced nothing is probably down. It gets no list, and hinders no sharing.
-		knows, announced := s.knows(p.node)
-		p.older = announced && !knows
 		if len(p.heartbeats) == 0 {
 			continue
 		}
-		if knows {
-			i.send(p.node, wire.Message{Control: &wire.Heartbeats{List: p.heartbeats}})
-		}
+		i.send(p.node, wire.Message{Control: &wire.Heartbeats{List: p.heartbeats}})
 		p.heartbeats = make([]byte, 0, len(p.heartbeats))
 		p.catchUps.endRound()
 	}

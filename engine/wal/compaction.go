@@ -77,7 +77,7 @@ type plan struct {
 }
 
 // allTombstones is the value of plan.deleted with which even the last record of the plan is removed. It needs
-// announce.WholeCompaction.
+// CompactionSettings.Whole.
 const allTombstones = math.MaxInt64
 
 // retentionSpans is into how many segments compaction divides the records of Settings.RetentionMs.
@@ -184,11 +184,12 @@ type CompactionSettings struct {
 	DeleteRetentionMs  int64 // delete.retention.ms
 	MinLagMs           int64 // min.compaction.lag.ms
 
-	// Plain is true if all nodes know announce.PlainRewrites. Compaction then removes records from
-	// compressed batches, too, if the others become longer without compression.
+	// Nodes set Plain and Whole. Without them, the plans are those of earlier releases, which old journals have.
+
+	// Plain makes compaction remove records from compressed batches, too, if the others become longer without
+	// compression.
 	Plain bool
-	// Whole is true if all nodes know announce.WholeCompaction. The last segment is then compacted as soon
-	// as it has ended, and not only when a batch has begun another one.
+	// Whole has the last segment compacted as soon as it has ended, and not only when a batch has begun another one.
 	Whole bool
 }
 
@@ -248,8 +249,7 @@ func (l *Log) NextCompaction(nowMs, latestMs int64, set CompactionSettings) []by
 	return appendPlanCommand(nil, p)
 }
 
-// compactable returns the segments that a plan may include. If the last one is compacted already, all nodes have
-// known announce.WholeCompaction, even if one of them is down now.
+// compactable returns the segments that a plan may include.
 func (l *Log) compactable(whole bool) []*segment {
 	if s := l.active(); s == nil || s.Compacted || (whole && l.Sealed()) {
 		return l.segments

@@ -30,9 +30,9 @@ type compacted struct {
 	records  []record.Record // all records that were ever appended; the index is the offset
 	swaps    int
 
-	// plainFrom is the number of entries from which on all nodes know announce.PlainRewrites.
+	// plainFrom is the number of entries from which on plans have CompactionSettings.Plain.
 	plainFrom int
-	whole     bool // all nodes know announce.WholeCompaction
+	whole     bool // plans have CompactionSettings.Whole
 }
 
 func newCompacted(t *testing.T, seed uint64) *compacted {
@@ -307,7 +307,7 @@ func (c *compacted) compactNow() {
 }
 
 // TestTombstonesStayAsLongAsOldRecords deletes a key that has an old record in a compressed batch,
-// which becomes larger without that record. Until all nodes know announce.PlainRewrites, the old record
+// which becomes larger without that record. Without CompactionSettings.Plain, the old record
 // stays. So the tombstone must stay too, even after delete.retention.ms.
 func TestTombstonesStayAsLongAsOldRecords(t *testing.T) {
 	for _, test := range []struct{ compressed, plain bool }{{false, false}, {true, false}, {false, true}, {true, true}} {

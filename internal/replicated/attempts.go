@@ -10,11 +10,10 @@ import (
 
 // Attempts is what a node knows about its attempts to propose one command with an id. Only the event loop may use it.
 type Attempts struct {
-	since     uint64 // see stamp; it stays the same while an attempt is open
-	open      int    // attempts that may have been applied, or may still be
-	unstamped int    // those of them that had no stamp
-	turned    uint64 // index of the last attempt that the state has turned away for its stamp; 0 if there was none
-	timed     bool   // the state has said that it takes only timed commands
+	since  uint64 // see stamp; it stays the same while an attempt is open
+	open   int    // attempts that may have been applied, or may still be
+	turned uint64 // index of the last attempt that the state has turned away for its stamp; 0 if there was none
+	timed  bool   // the state has said that it takes only timed commands
 }
 
 // Call is a command with an id.
@@ -36,8 +35,6 @@ func (k *Kind[S, C, R]) ProposeOnce(n *engine.Node, g env.GroupID, c Call, timeo
 		send()
 	}
 	switch m := k.serving(n, g); {
-	case tries.unstamped > 0:
-		k.lookUp(n, g, c, timeout, send, done)
 	case tries.open > 0:
 		send()
 	case m != nil:
@@ -67,28 +64,25 @@ func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, c Call, timeout t
 		k.keepTime(n, g)
 	}
 	tries := c.Tries
-	entry := k.forAllNodes(n, g, c.Entry)
+	k.switchToExact(n, g)
+	entry := c.Entry
 	m := k.serving(n, g)
 	if id, _ := cut(entry[1:]); m != nil && m.State().hasNoRoom() && m.State().once.find(id) == nil {
 		done(Answer{Code: engine.ThrottlingQuotaExceeded, NoRoom: true, Group: g}) // so waiting adds nothing to the log
 		return
 	}
 	st := stamp{since: tries.since, repeated: tries.open > 0}
-	stamped := true
 	switch {
-	case (m != nil && m.State().once.timed) || tries.timed || k.mayUse(n, announce.TimedIDs):
+	case (m != nil && m.State().once.timed) || tries.timed || n.EveryNodeKnows(announce.TimedIDs):
 		entry = st.timedOnto(entry, c.Content)
-	case (m != nil && m.State().once.stamped) || tries.turned > 0 || k.mayUse(n, announce.Stamps):
-		entry = st.onto(entry)
-	case k.Live != nil && m != nil && !n.EveryNodeKnows(announce.Requests):
-		// Every program has that feature, so a node is about to announce itself, or to count as away. An id without a
-		// stamp would lose the checksum of its command, and its reuse would never be noticed.
+	case k.Live != nil && m != nil && !m.State().once.stamped && tries.turned == 0 && n.AwaitsAnnouncement():
+		// All nodes may be upgraded, and then the first id of a state should have the new rules already.
 		done(Answer{Code: engine.ThrottlingQuotaExceeded, Early: true, Group: g})
 		return
 	default:
-		stamped = false
+		entry = st.onto(entry)
 	}
-	tries.count(stamped, 1)
+	tries.open++
 	execute(n, g, entry, timeout, func(a Answer) {
 		if a.Code == engine.None && (len(a.Result) == 0 || a.Result[0] == noRoom || a.Result[0] == notTimed) {
 			tries.turned = a.Index
@@ -97,81 +91,9 @@ func (k *Kind[S, C, R]) attempt(n *engine.Node, g env.GroupID, c Call, timeout t
 			a.Code = engine.ThrottlingQuotaExceeded
 		}
 		if a.Code != engine.None && !a.Unknown {
-			tries.count(stamped, -1)
+			tries.open--
 		}
 		done(a)
-	})
-}
-
-// mayUse reports whether entries may use a feature.
-func (k *Kind[S, C, R]) mayUse(n *engine.Node, f announce.Feature) bool {
-	return !k.Withheld.Has(f) && n.EveryNodeKnows(f)
-}
-
-func (tries *Attempts) count(stamped bool, by int) {
-	tries.open += by
-	if !stamped {
-		tries.unstamped += by
-	}
-}
-
-// lookUp does on this node what a stamp would do in the state, after an attempt without one has got no answer. It calls
-// `repeat` if the command was certainly not applied so far, and otherwise `done`.
-func (k *Kind[S, C, R]) lookUp(
-	n *engine.Node, g env.GroupID, c Call, timeout time.Duration, repeat func(), done func(Answer),
-) {
-	since := c.Tries.since
-	k.readOnce(n, g, timeout, func(o *once, a Answer) {
-		if o == nil {
-			done(a)
-			return
-		}
-		id, command := cut(c.Entry[1:])
-		switch u := o.find(id); {
-		case u != nil && o.timed && k.isOther(u, command, c.Content):
-			a.Result = []byte{idReused}
-		case u != nil:
-			a.Result = u.result
-		case o.isLossy() && a.Index > since+uint64(o.order.Len()):
-			a.Result = []byte{idForgotten}
-		default:
-			repeat()
-			return
-		}
-		done(a)
-	})
-}
-
-// readOnce finds the ids at Answer.Index, with those of all commands that were committed before the call. If it
-// cannot, they are nil, and Answer.Code says why.
-func (k *Kind[S, C, R]) readOnce(n *engine.Node, g env.GroupID, timeout time.Duration, done func(*once, Answer)) {
-	fail := func(c engine.Code) { done(nil, Answer{Code: c, Differs: differs(n, g), Group: g}) }
-	if !hasCopy(n, g) {
-		k.Fetch(n, g, timeout, func(a Answer) {
-			o := new(once)
-			if a.Code != engine.None {
-				fail(a.Code)
-			} else if _, _, err := o.load(a.Result); err != nil {
-				fail(engine.KafkaStorageError)
-			} else {
-				done(o, Answer{Group: g, Index: a.Index})
-			}
-		})
-		return
-	}
-	n.ReadIndex(g, timeout, func(r engine.ProposeResponse) {
-		if r.Err != engine.None {
-			fail(r.Err)
-			return
-		}
-		n.AwaitIndex(g, r.Index, timeout, func(engine.ProposeResponse) {
-			m := k.serving(n, g)
-			if m == nil || m.AppliedIndex() < r.Index {
-				fail(engine.RequestTimedOut)
-				return
-			}
-			done(&m.State().once, Answer{Group: g, Index: m.AppliedIndex()})
-		})
 	})
 }
 

@@ -7,13 +7,12 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/internal/stable"
 )
 
-// Release 741a8ce1 cannot read the exact encoding of package stable, nor time zones. So a state begins with the plain
-// encoding, and all copies switch at an entry of the log, which is proposed once every node knows announce.Exact.
+// The states and journals of release 741a8ce1 have neither the exact encoding of package stable, nor time zones. So a
+// state begins with the plain encoding, and all copies switch at an entry of the log.
 
 // exactEntry is the entry of the switch. To release 741a8ce1 it says that version 0 of the rules applies, which does
 // nothing. So it does not stand in the way of a rollback.
@@ -56,45 +55,17 @@ func (s *state[S, C, R]) loadUser(b []byte) error {
 	return err
 }
 
-// switchToExact proposes the switch if it is due, and reports whether commands may have time zones.
-func (k *Kind[S, C, R]) switchToExact(n *engine.Node, g env.GroupID) bool {
+// switchToExact proposes the switch if it is due. It is called before each command, so that no command of a new cluster
+// is saved with the plain encoding.
+func (k *Kind[S, C, R]) switchToExact(n *engine.Node, g env.GroupID) {
 	m, ok := n.Machine(g).(*Machine[S, C, R])
-	if ok = ok && m.State() != nil; ok && m.State().exact {
-		return true
-	}
-	known := n.EveryNodeKnows(announce.Exact)
-	if known && ok && !m.switching {
+	if ok && n.Ready() && m.State() != nil && !m.State().exact && !m.switching {
 		m.switching = true
 		n.Execute(g, exactEntry, switchPatience, func(engine.ProposeResponse) { m.switching = false })
 	}
-	return known
 }
 
 const switchPatience = time.Second
-
-// forAllNodes returns the entry of a command as every node can read it. It first proposes the switch if that is due,
-// so that no command of a new cluster is saved with the plain encoding.
-func (k *Kind[S, C, R]) forAllNodes(n *engine.Node, g env.GroupID, entry []byte) []byte {
-	if k.switchToExact(n, g) || !k.commands.HasTimes() {
-		return entry
-	}
-	command := entry[1:]
-	if entry[0] == commandWithID {
-		_, command = cut(command)
-	}
-	var c C
-	if k.commands.Decode(command, &c) != nil {
-		return entry
-	}
-	plain, err := k.commands.Append(slices.Clone(entry[:len(entry)-len(command)]), &c)
-	if err != nil {
-		return entry
-	}
-	if k.Warn != nil && !bytes.Equal(plain, entry) {
-		_, _ = k.commands.Warning(k.Warn).Append(nil, &c) // only names the field
-	}
-	return plain
-}
 
 // resultCodec returns the codec for the results of the next command.
 func (s *state[S, C, R]) resultCodec() *stable.Codec[R] {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/machine"
 	"github.com/lockstep-log/lockstep/engine/memstate"
@@ -55,9 +54,6 @@ type Kind[S State[C, R], C, R any] struct {
 	// Peers is what the node knows about the commands that other nodes can read. It is nil in a simulation with only one
 	// version of the program.
 	Peers *Peers
-
-	// Withheld has the features that ProposeOnce does not use, as if a node lacked them. Only tests set it.
-	Withheld announce.Features
 
 	// MaxIDs is the number of ids at which new ones wait. It is above RememberedIDs, and equal on all nodes. Only tests
 	// change it.

@@ -161,9 +161,6 @@ func (o *once) switchToStamps() {
 	}
 }
 
-// isLossy reports whether an id may have been forgotten.
-func (o *once) isLossy() bool { return o.lossy || !o.stamped && o.isFull() }
-
 // isFull stands in for lossy in a state that was saved before the switch. After such a state has forgotten an id, it
 // stays at least half full, unless the result of that id was larger than the other half.
 func (o *once) isFull() bool { return o.order.Len() == RememberedIDs || o.bytes > RememberedBytes/2 }

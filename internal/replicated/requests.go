@@ -77,7 +77,8 @@ func (k *Kind[S, C, R]) ResultText(b []byte) (text string, accepted bool) {
 
 // Propose replicates the entry of a command without an id. It must be called on the node's event loop.
 func (k *Kind[S, C, R]) Propose(n *engine.Node, g env.GroupID, entry []byte, timeout time.Duration, done func(Answer)) {
-	execute(n, g, k.forAllNodes(n, g, entry), timeout, done)
+	k.switchToExact(n, g)
+	execute(n, g, entry, timeout, done)
 }
 
 func execute(n *engine.Node, g env.GroupID, entry []byte, timeout time.Duration, done func(Answer)) {

@@ -10,8 +10,8 @@ import (
 // stamp lets a state tell a new id from one that it may have forgotten. Every attempt has one, also the first,
 // which may arrive after its own repetition.
 //
-// Release 74781e88 knows no stamps, and stops its replica at the first entry that has one. So that entry is also the
-// switch to the rules for stamps, and it is proposed only once every node knows announce.Stamps.
+// The states and journals of release 74781e88 have no stamps. So the first entry that has one is also the switch to
+// the rules for stamps.
 type stamp struct {
 	// since is an index that was committed before the first attempt was sent. No attempt can have it, or a lower one.
 	since uint64

@@ -119,9 +119,6 @@ const startingTries = 100
 // waitsForNodes reports whether a command was refused only because some nodes are still starting.
 // The real client repeats the command in this case, too.
 func (e *operatorCommand) waitsForNodes(err engine.Code) bool {
-	if err == engine.Code(metadata.InvalidConfig) && metadata.NeedsCompaction(e.command) {
-		return e.tries <= startingTries // some nodes may not have reported yet that they can compact
-	}
 	if err != engine.Code(metadata.InvalidReplicationFactor) && err != engine.Code(metadata.InvalidReplicaAssignment) || e.tries > startingTries {
 		return false
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/lockstep-log/lockstep"
 	"github.com/lockstep-log/lockstep/adapter/livetest"
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/internal/replicated"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
@@ -73,16 +72,6 @@ func changeKind(t *testing.T, n *payrollNode, change func(*payrollKind)) {
 		},
 	})
 	succeeds(t, err)
-}
-
-// startWithoutStamps returns five nodes that keep the rules from before stamps. To stop one of them would not do,
-// because after some seconds the others presume that it knows stamps.
-func startWithoutStamps(t *testing.T) []*payrollNode {
-	nodes := startFive(t).nodes
-	for _, n := range nodes {
-		changeKind(t, n, func(k *payrollKind) { k.Withheld = 1<<announce.Stamps | 1<<announce.TimedIDs })
-	}
-	return nodes
 }
 
 // losing returns a node that loses the first answer to a command that was applied. It calls `meanwhile` before it notices.
@@ -256,35 +245,6 @@ func TestARepetitionAfterLargeResults(t *testing.T) {
 	ctx := limited(t)
 	paysOnce(ctx, t, losing(n, func() { payOthers(t, n, "first", 17, 1<<20) }), payment{To: "ada"}, nil)
 	paysOnce(ctx, t, losing(n, func() { payOthers(t, n, "second", 17, 1<<20) }), payment{To: "bob", ReceiptBytes: 1 << 20}, lockstep.ErrForgotten)
-}
-
-// TestARepetitionWithoutStamps has the earlier rules, under which large results push ids out.
-func TestARepetitionWithoutStamps(t *testing.T) {
-	shorttest.Skip(t)
-	t.Parallel()
-	nodes, ctx := startWithoutStamps(t), limited(t)
-	for i, n := range nodes {
-		paysOnce(ctx, t, losing(n, func() {}), payment{To: fmt.Sprint("ada", i)}, nil)
-	}
-	if t.Failed() {
-		return // the next calls might never lose an answer
-	}
-	var lost, calls sync.WaitGroup
-	forgotten := make(chan struct{})
-	for i, n := range nodes {
-		lost.Add(1)
-		calls.Go(func() {
-			one, late := payment{To: fmt.Sprint("bob", i)}, losing(n, func() { lost.Done(); <-forgotten })
-			paysOnce(ctx, t, late, one, lockstep.ErrForgotten)
-			paysOnce(ctx, t, late, one, lockstep.ErrForgotten)
-		})
-	}
-	lost.Wait()
-	for i := range 17 { // one at a time, so that these calls can always tell what became of their commands
-		payOthers(t, nodes[0], fmt.Sprint("other", i), 1, 1<<20)
-	}
-	close(forgotten)
-	calls.Wait()
 }
 
 // lines collects what a logger writes.

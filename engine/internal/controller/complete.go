@@ -17,7 +17,7 @@ func (c *Controller) Complete(cmd metadata.Command) metadata.Command {
 	if !c.leading() {
 		return cmd
 	}
-	cmd = c.versioned(c.shortened(c.withDefaults(cmd)))
+	cmd = c.versioned(c.withDefaults(cmd))
 	if s := c.env.State(); anyActive(s, c.offline) {
 		return s.Placed(cmd, c.offline)
 	}

@@ -246,10 +246,3 @@ func (t *Table) BadLinks(now time.Duration) int {
 
 // FlapDamped reports whether the links of this node have failed so lately that it should get no leadership.
 func (t *Table) FlapDamped(now time.Duration) bool { return now < t.links.dampedUntil }
-
-// ExpectsFrequent reports whether a node may be told when it was last heard (announce.Frequent). In a cluster without
-// Kafka ports, earlier releases announce themselves so rarely that they would conclude that they are cut off. A node
-// that was never heard may conclude that.
-func (t *Table) ExpectsFrequent(node env.NodeID) bool {
-	return t.HasKafkaPorts() || t.Knows(node, announce.Links) || !t.WasHeard(node)
-}

@@ -227,7 +227,7 @@ func TestARestartKeepsOnlyTheSettings(t *testing.T) {
 		t.Fatal("the next incarnation is no restart")
 	}
 	c.check(table)
-	if table.Knows(2, announce.Notes) || table.IsFull(2, c.now) || len(table.Leaving()) > 0 ||
+	if table.Knows(2, announce.TimedIDs) || table.IsFull(2, c.now) || len(table.Leaving()) > 0 ||
 		!table.FirstArrival(2, 9) {
 		t.Error("something of the earlier process is left")
 	}

@@ -59,12 +59,10 @@ func (d *Detector) stamp(to env.NodeID) wire.Stamp {
 func (d *Detector) trusts(f *wire.Frame) bool {
 	known := d.peer(f.From)
 	p, heard := d.env.Peers.Process(f.From)
-	known.accepts = !f.Stamp.Present || f.Stamp.Seen == d.journal.Incarnation()
+	known.accepts = f.Stamp.Seen == d.journal.Incarnation()
 	switch {
 	case known.awaited != 0 && known.seen.disk == f.Disk && peers.Superseded(f.Incarnation, known.awaited):
 		d.Remind(f.From, known.seen.disk, known.awaited)
-	case !f.Stamp.Present:
-		return true
 	case heard && p.Disk == f.Disk && p.Incarnation == f.Incarnation:
 		return true // an earlier frame had the history
 	case d.provesHistory(f, known):

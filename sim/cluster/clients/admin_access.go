@@ -90,7 +90,7 @@ func (a *Administrator) alterUser(request *kmsg.AlterUserSCRAMCredentialsRequest
 		case wrong != 0:
 			return
 		case answer != nil:
-			o = a.outcomeOfNew("a change of user "+user, answer.ErrorCode)
+			o = a.outcomeOf("a change of user "+user, answer.ErrorCode)
 		}
 		for i, name := range names {
 			if o == clientside.CarriedOut && values[i] == "" && !a.facts.Of(name).Exists() {
@@ -99,15 +99,6 @@ func (a *Administrator) alterUser(request *kmsg.AlterUserSCRAMCredentialsRequest
 			a.change(name, values[i], o)
 		}
 	})
-}
-
-// outcomeOfNew is like outcomeOf, for a request for users, access rules, quotas or settings. These may be refused
-// because a node that is down has not reported yet that its version knows them.
-func (a *Administrator) outcomeOfNew(what string, code int16, allowed ...int16) clientside.Outcome {
-	if a.excuses(clientside.VersionUnreported, a.settled == 0 && (code == policyViolation || code == invalidConfig)) {
-		return clientside.Refused
-	}
-	return a.outcomeOf(what, code, allowed...)
 }
 
 func (a *Administrator) garbled(request kmsg.Request, format string, args ...any) {
@@ -228,7 +219,7 @@ func (a *Administrator) createRules(next func()) {
 				continue
 			}
 			if ok {
-				o = a.outcomeOfNew("the creation of "+name, answer.Results[i].ErrorCode)
+				o = a.outcomeOf("the creation of "+name, answer.Results[i].ErrorCode)
 			}
 			a.change(name, exists, o)
 		}
@@ -302,7 +293,7 @@ func (a *Administrator) judgeDeletion(
 			Principal: m.Principal, Host: m.Host, Operation: m.Operation, PermissionType: m.PermissionType,
 		})] = true
 	}
-	o := a.outcomeOfNew("the deletion of access rules", result.ErrorCode)
+	o := a.outcomeOf("the deletion of access rules", result.ErrorCode)
 	for i := range a.rules {
 		name := ruleText(&a.rules[i])
 		switch {
@@ -417,7 +408,7 @@ func (a *Administrator) alterQuotas(next func()) {
 		add(entity, ops, func(answer *kmsg.AlterClientQuotasResponseEntry) {
 			o := clientside.Uncertain
 			if answer != nil {
-				o = a.outcomeOfNew("a change of the quotas of "+entityName(entity), answer.ErrorCode)
+				o = a.outcomeOf("a change of the quotas of "+entityName(entity), answer.ErrorCode)
 			}
 			for i := range ops {
 				if !request.ValidateOnly {

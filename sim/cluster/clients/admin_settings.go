@@ -157,11 +157,11 @@ func changedPolicy(now, words string, op kmsg.IncrementalAlterConfigOp) string {
 func (a *Administrator) altered(topic string, changes []settingChange, o clientside.Outcome) {
 	for i := range changes {
 		c := &changes[i]
-		a.changeSetting(topic, c.config.Name, c.value, o)
+		a.change(settingName(topic, c.config.Name), c.value, o)
 		if op := c.config.Op; o == clientside.Uncertain &&
 			(op == kmsg.IncrementalAlterConfigOpAppend || op == kmsg.IncrementalAlterConfigOpSubtract) {
 			for _, value := range []string{"", "compact", "delete", "compact,delete"} {
-				a.changeSetting(topic, c.config.Name, own(value), o)
+				a.change(settingName(topic, c.config.Name), own(value), o)
 			}
 		}
 	}
@@ -178,7 +178,7 @@ func (a *Administrator) settingsOutcome(topic string, code int16) clientside.Out
 		}
 		return clientside.Refused
 	}
-	return a.outcomeOfNew("a request for the settings of "+topic, code)
+	return a.outcomeOf("a request for the settings of "+topic, code)
 }
 
 // replaceSettings replaces all settings of a topic.
@@ -214,25 +214,7 @@ func (a *Administrator) changeAll(topic string, names, values []string, o client
 		if at := slices.Index(names, name); at >= 0 {
 			value = own(values[at])
 		}
-		a.changeSetting(topic, name, value, o)
-	}
-}
-
-// withoutEffect are settings that change nothing. While a node that is down has not reported that its version can
-// store them, the cluster accepts them and goes on to show the default, as earlier versions did.
-var withoutEffect = []string{"cleanup.policy=delete", "compression.type=producer", "flush.messages=7", "message.timestamp.type=CreateTime", "retention.ms=604800000"}
-
-func (a *Administrator) changeSetting(topic, name, value string, o clientside.Outcome) {
-	a.change(settingName(topic, name), value, o)
-	if !a.excuses(clientside.VersionUnreported, a.settled == 0 && slices.Contains(withoutEffect, name+value)) {
-		return
-	}
-	switch f := a.facts.Of(settingName(topic, name)); o {
-	case clientside.CarriedOut:
-		f.Allow("")
-	case clientside.Uncertain:
-		f.Change("", clientside.Uncertain, a.c.Scheduler().Now())
-	case clientside.Refused:
+		a.change(settingName(topic, name), value, o)
 	}
 }
 

@@ -198,7 +198,7 @@ func (a *Administrator) created(request *kmsg.CreateTopicsRequest, one *kmsg.Cre
 		if answer.ErrorCode == topicExists && (deleting || a.facts.Of(topicName(topic)).Exists()) {
 			return
 		}
-		o = a.outcomeOfNew("the creation of "+topic, answer.ErrorCode, invalidFactor, invalidPlacement)
+		o = a.outcomeOf("the creation of "+topic, answer.ErrorCode, invalidFactor, invalidPlacement)
 		// The number is -1 if the node could not read the new state any more.
 		if n := answer.NumPartitions; o == clientside.CarriedOut && request.Version >= 5 && n != -1 && n != count {
 			a.object("%s was created with %d partitions, not %d", topic, n, count)
@@ -318,7 +318,7 @@ func (a *Administrator) growTopics(next func()) {
 			} else if same && answer.ErrorCode == invalidPartitions {
 				return
 			}
-			o = a.outcomeOfNew("new partitions of "+topic, answer.ErrorCode, invalidFactor, invalidPlacement)
+			o = a.outcomeOfGrowth(topic, answer.ErrorCode)
 		}
 		if !request.ValidateOnly {
 			a.change(topicName(topic), strconv.Itoa(count), o)
@@ -332,4 +332,12 @@ func (a *Administrator) growTopics(next func()) {
 		all.judge(a, request, ok, answer.Topics, func(t *kmsg.CreatePartitionsResponseTopic) string { return t.Topic })
 		next()
 	})
+}
+
+// outcomeOfGrowth is like outcomeOf, for a request for new partitions, which may need a command that 0.8.0 lacks.
+func (a *Administrator) outcomeOfGrowth(topic string, code int16) clientside.Outcome {
+	if a.excuses(clientside.VersionUnreported, a.settled == 0 && code == policyViolation) {
+		return clientside.Refused
+	}
+	return a.outcomeOf("new partitions of "+topic, code, invalidFactor, invalidPlacement)
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/engine"
-	"github.com/lockstep-log/lockstep/engine/announce"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/isr"
@@ -28,7 +27,6 @@ type reader interface {
 	Ready() bool
 	FlapDamped() bool
 	KnowsCluster() bool
-	EveryNodeKnows(announce.Feature) bool
 	Check() error
 	Status(env.GroupID) engine.PartitionStatus
 	Metadata(topics []string) engine.MetadataResponse
