@@ -25,7 +25,7 @@ func TestSlipsGetAWarningWithTheirLine(t *testing.T) {
 		"args:\n- --a 1":                                   "5: warning: each item of a list is one argument",
 		"files: {/a: ./db.conf}":                           "4" + path,
 		"files: {/a: db.conf}":                             "4" + path,
-		"files:\n  /a: '../missing.conf'":            "5" + path,
+		"files:\n  /a: '../missing.conf'":                  "5" + path,
 		"files: {/a: certs}":                               "4" + path,
 		"args: [--peers=a,b]":                              "4" + comma,
 		"args: [--peers, a:1,b:2,c:3]":                     "4" + comma,
