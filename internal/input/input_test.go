@@ -58,7 +58,7 @@ func TestTextIsTheSameHoweverItIsSaved(t *testing.T) {
 			t.Errorf("%s, byte by byte: got %q, %v", name, got, err)
 		}
 	}
-	for _, short := range []string{"", "\n", "a", "\xef", "\ufeff"} {
+	for _, short := range []string{"", "\n", "a", "\xef", "\ufeff", "\ufffd", "\ufeff\ufffd"} {
 		got, err := input.Text([]byte(short))
 		if want := strings.TrimPrefix(short, "\ufeff"); utf8.ValidString(short) && (err != nil || string(got) != want) {
 			t.Errorf("%q: got %q, %v", short, got, err)
@@ -69,6 +69,7 @@ func TestTextIsTheSameHoweverItIsSaved(t *testing.T) {
 func TestOtherEncodingsAreRefusedWithTheLineAndTheCause(t *testing.T) {
 	const invalid = "not UTF-8 text: it is damaged or has another encoding, such as Latin-1; save the file as UTF-8"
 	const zeros = "not UTF-8 text: it has zero bytes, like UTF-16 without a byte-order mark or UTF-32; save the file"
+	const broken = "not UTF-8 text: it is in UTF-16, and a character is damaged"
 	cases := map[string]string{
 		"a: 1\r\nb: gr\xf6\xdfe\n":                "line 2: " + invalid,
 		"\ufeffok\n\n\x80":                        "line 3: " + invalid,
@@ -76,6 +77,10 @@ func TestOtherEncodingsAreRefusedWithTheLineAndTheCause(t *testing.T) {
 		strings.Repeat("ä\r\n", 9999) + "gr\xfcn": "line 10000: " + invalid,
 		"#\x00bc":       "line 1: " + zeros, // "#换" in UTF-16
 		"a\nb\x00\nc\n": "line 2: " + zeros,
+
+		"\xff\xfea\x00\n\x00\x00\xd8b\x00": "line 2: " + broken, // half of a surrogate pair
+		"\xfe\xff\xdc\x00\x00b":            "line 1: " + broken,
+		"\xff\xfea\x00b":                   "line 1: " + broken, // cut in a character
 	}
 	for _, e := range []encoding.Encoding{
 		unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),

@@ -1,6 +1,7 @@
 package input
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -16,11 +17,17 @@ import (
 var ErrEncoding = errors.New("not UTF-8 text")
 
 // NewReader returns a reader of a text in UTF-8, or in UTF-16 with a byte-order mark. It yields UTF-8 without a mark,
-// and with "\n" at the end of each line. Any other encoding is an ErrEncoding.
+// and with "\n" at the end of each line. Any other encoding, or a damaged character, is an ErrEncoding.
 func NewReader(in io.Reader) io.Reader {
 	// The validator is not the fallback of BOMOverride, because it must also check what follows the mark of UTF-8.
 	decoder := transform.Chain(unicode.BOMOverride(transform.Nop), encoding.UTF8Validator)
-	return &lineReader{in: transform.NewReader(in, decoder), line: 1}
+	b := bufio.NewReader(in)
+	first, err := b.Peek(1)
+	if err != nil {
+		return &lineReader{err: err}
+	}
+	// Both marks of UTF-16 begin with a byte that UTF-8 never has.
+	return &lineReader{in: transform.NewReader(b, decoder), utf16: first[0] >= 0xFE, line: 1}
 }
 
 // Text is like NewReader, for a file that is in memory.
@@ -28,10 +35,11 @@ func Text(b []byte) ([]byte, error) { return io.ReadAll(NewReader(bytes.NewReade
 
 // lineReader converts all line endings to "\n", and counts the lines for its errors.
 type lineReader struct {
-	in   io.Reader
-	line int
-	cr   bool // the last byte was a carriage return, so a "\n" after it does not end another line
-	err  error
+	in    io.Reader
+	utf16 bool // the decoder has replaced damaged characters with U+FFFD
+	line  int
+	last  [2]byte // the two bytes before the next one
+	err   error
 }
 
 // Read implements io.Reader.
@@ -45,14 +53,16 @@ func (r *lineReader) Read(p []byte) (int, error) {
 		switch {
 		case c == 0: // valid in UTF-8, but no text has it
 			return len(text), r.refuse("it has zero bytes, like UTF-16 without a byte-order mark or UTF-32")
-		case c == '\n' && r.cr:
+		case r.utf16 && string([]byte{r.last[0], r.last[1], c}) == "\ufffd":
+			return len(text), r.refuse("it is in UTF-16, and a character is damaged")
+		case c == '\n' && r.last[1] == '\r': // the line has already ended
 		case c == '\n', c == '\r':
 			text = append(text, '\n')
 			r.line++
 		default:
 			text = append(text, c)
 		}
-		r.cr = c == '\r'
+		r.last = [2]byte{r.last[1], c}
 	}
 	if errors.Is(err, encoding.ErrInvalidUTF8) {
 		err = r.refuse("it is damaged or has another encoding, such as Latin-1")
