@@ -259,14 +259,13 @@ type network struct {
 }
 
 func (n network) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
-	frame := env.Join(pieces)
 	if watch := n.h.w.watch; watch != nil {
-		watch(n.h.id, to, lane, frame)
+		watch(n.h.id, to, lane, env.Join(pieces))
 	}
 	if rewrite := n.h.w.rewrite; rewrite != nil {
-		frame = rewrite(n.h.id, frame)
+		pieces = [][]byte{rewrite(n.h.id, env.Join(pieces))}
 	}
-	n.Network.Send(to, lane, frame)
+	n.Network.Send(to, lane, pieces...)
 }
 
 type tracer struct{ h *host }

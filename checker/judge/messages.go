@@ -33,9 +33,9 @@ func (w *watchedNetwork) Attach(r env.Receiver) {
 }
 
 func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
-	frame := env.Join(pieces)
-	if lane == env.Urgent || lane == env.Append && len(frame) <= smallFrame {
-		for _, m := range w.judge.messagesOf(frame) {
+	small := len(pieces) == 1 && len(pieces[0]) <= smallFrame // only large entries get pieces of their own
+	if lane == env.Urgent || (lane == env.Append && small) {
+		for _, m := range w.judge.messagesOf(env.Join(pieces)) {
 			_, heard := m.Control.(*wire.Heard)
 			w.judge.probes.ReachIf(heard, probes.HeartbeatsShared)
 			if m.Group == 0 || int(m.Group) > len(w.process.Members) || w.process.Members[m.Group-1] == nil {
@@ -49,7 +49,7 @@ func (w *watchedNetwork) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
 			}
 		}
 	}
-	w.Network.Send(to, lane, frame)
+	w.Network.Send(to, lane, pieces...)
 }
 
 func (w *watchedNetwork) Receive(from env.NodeID, lane env.Lane, frame []byte) {

@@ -42,14 +42,17 @@ type limited struct {
 }
 
 func (l *limited) Send(to env.NodeID, lane env.Lane, pieces ...[]byte) {
-	frame := env.Join(pieces)
+	size := 0
+	for _, piece := range pieces {
+		size += len(piece)
+	}
 	c := l.p.c
 	h := c.hosts[to-1]
-	if h.takes(len(frame)) {
-		l.Network.Send(to, lane, frame)
+	if h.takes(size) {
+		l.Network.Send(to, lane, pieces...)
 		return
 	}
-	c.judge.Limits.JudgeRefused(h.Host, frame)
+	c.judge.Limits.JudgeRefused(h.Host, env.Join(pieces))
 	if h.process != nil && !slices.Contains(l.know, h.process) {
 		l.know = append(l.know, h.process)
 		c.k.After(0, func() { c.world.Net.Reset(l.p.host.Addr(), h.Addr()) })
