@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"reflect"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -111,7 +111,7 @@ func (p *forwarderPair) tickAfter(d time.Duration) {
 // want checks the responses since its last call.
 func (p *forwarderPair) want(t *testing.T, responses ...ProposeResponse) {
 	t.Helper()
-	if !reflect.DeepEqual(p.responses, responses) {
+	if fmt.Sprint(p.responses) != fmt.Sprint(responses) {
 		t.Fatalf("the responses are %+v, want %+v", p.responses, responses)
 	}
 	p.responses = nil

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -133,10 +134,8 @@ func TestANewLeaderVerifiesAgain(t *testing.T) {
 	w := withRecords(t, 3, 2, 1, 3)
 	w.rewrite = func(_ env.NodeID, b []byte) []byte { // the first leader never gets the answer
 		frame, _ := wire.Decode(b)
-		for _, m := range frame.Messages {
-			if carries[*wire.Verified](m) {
-				return nil
-			}
+		if slices.ContainsFunc(frame.Messages, carries[*wire.Verified]) {
+			return nil
 		}
 		return b
 	}

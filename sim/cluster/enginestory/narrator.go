@@ -20,21 +20,26 @@ type explanation struct {
 	Story nodeStory
 }
 
+// Link sets the causes of events by the rules of Raft.
 func (Narrator) Link(s *story.Story) { nodeStory{s}.link() }
 
+// Teller describes events together with the states of the replicas.
 func (Narrator) Teller(s *story.Story) (func(*story.Event) string, *story.States) {
 	t := newTeller(nodeStory{s})
 	return t.tell, &t.st.States
 }
 
+// Slice returns the events that matter most for a violation.
 func (Narrator) Slice(s *story.Story, v *checker.Violation, most int) ([]story.Line, int) {
 	return nodeStory{s}.slice(v, most)
 }
 
+// Promise says in one line which promise a violation breaks.
 func (Narrator) Promise(s *story.Story, v *checker.Violation) string {
 	return cmp.Or(meaningOf(v.Oracle), nodeStory{s}.named(v)) + " (" + v.Oracle + ")"
 }
 
+// Explain prints the violation, the point of no return, and the events that led there.
 func (Narrator) Explain(b *strings.Builder, of *story.Explanation) {
 	x := explanation{of, nodeStory{of.Story}}
 	x.violation(b)

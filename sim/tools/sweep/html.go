@@ -97,7 +97,6 @@ type plainTable struct {
 // tile is a large number with an explanation.
 type tile struct{ Number, Text string }
 
-// failedKind is a kind of failure with the command that repeats its first run.
 func (r *Report) about() string {
 	words := []string{strings.Join(r.Scenarios, ", "), fmt.Sprintf("seeds %d to %d", r.From, r.To)}
 	if r.Shard != (Shard{}) {
