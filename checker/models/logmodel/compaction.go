@@ -26,7 +26,6 @@ type plan struct {
 	end, deleted int64  // tombstones below `deleted` are removed
 	nowMs        int64
 	shares       uint32 // number of plans among which the keys are divided
-	plain        bool   // records are removed from every batch, even if the others then need more room
 	empties      bool   // the last record may be removed, too
 }
 
@@ -65,7 +64,7 @@ func (p *Partition) plans(index uint64, body []byte) (wrong string) {
 		return fmt.Sprintf("a plan of %d bytes", len(body))
 	}
 	next := plan{
-		index: index, plain: body[0] == 2, end: number(body[1:]), deleted: number(body[9:]), nowMs: number(body[17:]),
+		index: index, end: number(body[1:]), deleted: number(body[9:]), nowMs: number(body[17:]),
 		shares: binary.LittleEndian.Uint32(body[29:]),
 	}
 	if next.end <= 0 || next.end > p.Decided() || next.shares == 0 {
@@ -91,7 +90,9 @@ func (p *Partition) swap(index uint64, body []byte) (wrong string) {
 	}
 	done := p.plan
 	p.cancel()
-	p.last, p.clean, p.exact = index, done.end, done.plain && done.shares == 1 && done.deleted >= p.doubted
+	p.last = index
+	p.clean = done.end
+	p.exact = done.shares == 1 && done.deleted >= p.doubted
 	if !p.exact {
 		p.doubted = max(p.doubted, done.deleted)
 	}

@@ -22,8 +22,8 @@
 //     at some moment between the request and the answer.
 //   - A replica may serve the old segments until it has written the compacted ones. The caller says so
 //     (Moment.Late), and removed records may then be in an answer.
-//   - The engine divides a compaction into several plans if a log has more than a million keys. It also
-//     keeps some records while a node runs an older release. The model then only says what must stay.
+//   - The engine divides a compaction into several plans if a log has more than a million keys. The model
+//     then only says what must stay.
 //   - If a client sends records without a timestamp together with others, the engine may give their batch
 //     a later largest timestamp than any record has.
 //   - The model knows no segments. Retention and compaction work on whole segments, so the caller

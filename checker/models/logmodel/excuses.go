@@ -18,7 +18,7 @@ var (
 	})
 	partialCompaction = excuse.Declare(excuse.Excuse{
 		Name: "partial-compaction", Oracles: []string{logState, logAnswers, checker.Compaction},
-		When:        "a compaction may have kept replaced records, because it has several plans or a node runs an older release",
+		When:        "a compaction may have kept replaced records, because it has several plans",
 		Until:       "a complete compaction has ended",
 		EngineLimit: true,
 	})

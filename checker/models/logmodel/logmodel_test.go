@@ -113,8 +113,9 @@ func TestCompaction(t *testing.T) {
 	p := New(Settings{MaxBatchBytes: 1 << 20})
 	p.Apply(1, 1, batchOf([]int64{1, 2, 3}, "a", "b", "a"))
 	p.Apply(2, 1, batchOf([]int64{4, 5}, "B", "c"))
+	version := byte(2)
 	compact := func(index, deleted, end, mostMs uint64, flag byte) string {
-		plan := command(planCommand, 2, end, deleted, 1000)
+		plan := command(planCommand, version, end, deleted, 1000)
 		p.Apply(index, 1, binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(plan, 0), 1))
 		swap := append(command(swapCommand, 1, index), flag, 1, 0, 0, 0)
 		swap = append(swap, command(0, 0, 0, end, 100, mostMs)[2:]...)
@@ -134,6 +135,7 @@ func TestCompaction(t *testing.T) {
 	if wrong := compact(5, 5, 5, 4, 0); !strings.Contains(wrong, "largest timestamp is 4 instead of 5") || !slices.Equal(left(), []int64{2, 4}) {
 		t.Fatalf("%q; the records %v are left", wrong, left())
 	}
+	version = 1 // no leader may fall back to the plans of early releases, so these excuse nothing
 	if wrong := compact(7, 0, 5, 5, 1); !strings.Contains(wrong, "tombstones") {
 		t.Fatalf("%q", wrong)
 	}
