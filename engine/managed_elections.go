@@ -44,8 +44,7 @@ func (n *Node) ElectPreferred(topic string, number int32, timeout time.Duration,
 // repeatElections goes through the calls of ElectPreferred that still wait. It answers a call if
 // the partition's preferred leader leads now, or if the deadline has passed. Otherwise it asks the
 // present leader to transfer its leadership. It repeats this request, because messages may get
-// lost. A leader that still runs the first release of the program ignores the request, but
-// transfers its leadership by itself after a while.
+// lost.
 func (m *managed) repeatElections(now time.Duration) {
 	pending := m.elections
 	m.elections = nil

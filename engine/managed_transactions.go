@@ -14,7 +14,7 @@ import (
 )
 
 // The partitions of GroupTopic also store the transactional ids, and their leaders coordinate them. No
-// command of a transaction is proposed before the metadata says that all nodes know these commands
+// command of a transaction is proposed before the metadata says that transactions are enabled
 // (metadata.EnableTransactions).
 
 // newTransactionCoordinator returns the coordinator for a term in which this node leads the partition.

@@ -12,11 +12,12 @@
 // that it supports the feature.
 //
 // What the previous release knows needs no such care. Nodes of earlier releases are refused when they
-// connect (package adapter/rpc), so the engine never hears them.
+// connect (package adapter/rpc), so the engine never hears them. Until such a node has tried to connect, it may get
+// frames, which it may drop.
 //
 // # Promises
 //
-//   - A node is sent nothing that its program does not know. Oracle: crash.
+//   - A node of this or the previous release is sent nothing that its program does not know. Oracle: crash.
 //
 // # How to add something that older nodes do not know
 //

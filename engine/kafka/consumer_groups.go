@@ -11,10 +11,7 @@ import (
 )
 
 // consumerGroupHeartbeat serves the request by which members that use the consumer protocol
-// (KIP-848) join and leave a group, and learn their partitions. Clients are offered this request
-// even while some nodes run an old version that cannot store consumer groups, because some clients
-// fail if it is not offered. Until all nodes are upgraded, a client that uses the request finds no
-// coordinator.
+// (KIP-848) join and leave a group, and learn their partitions.
 func (s *Server) consumerGroupHeartbeat(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
 	out := request.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)

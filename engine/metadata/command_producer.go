@@ -32,9 +32,8 @@ func (c AllocateProducers) apply(t *transaction) (Answer, *Error) {
 	return Producers{first, c.Count}, nil
 }
 
-// EnableTransactions records that all nodes know the commands of transactions, so that these may be proposed
-// from now on, also while a node is down. A node with an older program stops when it has to apply this
-// command, so it cannot go on with logs whose commands it does not know. The command may be repeated.
+// EnableTransactions records that the cluster uses transactions. Nodes propose no command of a transaction before it,
+// and those of release 0.8.0 rely on it. The command may be repeated.
 type EnableTransactions struct{}
 
 func (EnableTransactions) kind() kind             { return kindEnableTransactions }

@@ -11,9 +11,9 @@ import (
 const (
 	// FrequentEvery is how often a node announces itself to every other node.
 	FrequentEvery = 500 * time.Millisecond
-	// AnnounceEvery is how often earlier releases do that, at the least.
+	// AnnounceEvery is the longest time that is expected between the arrival of two announcements.
 	AnnounceEvery = 2 * time.Second
-	// MissedAfter is the silence after which a node of any release has missed two announcements. A report of a full
+	// MissedAfter is the silence after which a node has missed two announcements. A report of a full
 	// disk counts for as long.
 	MissedAfter = 3 * AnnounceEvery
 
