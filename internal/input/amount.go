@@ -12,7 +12,7 @@ import (
 )
 
 // sizeWithUnit matches the sizes that humanize may parse. It would read 1,5GB as 15GB, and 1.5 as one byte.
-var sizeWithUnit = regexp.MustCompile(`^([0-9]{0,30}\.?[0-9]{1,30})\s*([a-zA-Z]+)$`)
+var sizeWithUnit = regexp.MustCompile(`^([0-9]{0,30}\.?[0-9]{1,30})[\s\p{Zs}]*([a-zA-Z]+)$`)
 
 // Size parses a number of bytes: a whole number, or a number with a unit, such as 64MiB or 1.5 GB. It drops a
 // fraction of a byte.
@@ -24,7 +24,7 @@ func Size(text string) (int64, error) {
 	if m == nil {
 		return 0, fmt.Errorf("%s is no size; write it as 64MiB, 1GB or a number of bytes", shown(text))
 	}
-	n, err := humanize.ParseBigBytes(m[0]) // ParseBytes would make 8199999 bytes of 8.2MB
+	n, err := humanize.ParseBigBytes(m[1] + m[2]) // ParseBytes would make 8199999 bytes of 8.2MB
 	if err != nil || !n.IsInt64() {
 		return 0, fmt.Errorf("%s is no size that fits; write it as 64MiB, 1GB or a number of bytes", shown(text))
 	}
@@ -34,8 +34,8 @@ func Size(text string) (int64, error) {
 	return n.Int64(), nil
 }
 
-// timeUnit matches a unit with the spaces around it.
-var timeUnit = regexp.MustCompile(`\s*\pL[\s\pL]*`)
+// timeUnit matches a unit with the spaces around it. Pasted values often have no-break spaces.
+var timeUnit = regexp.MustCompile(`[\s\p{Zs}]*\pL[\s\p{Zs}\pL]*`)
 
 // shortUnits translates the words of the manual, as in "7 days" or "5 min", for str2duration.
 var shortUnits = map[string]string{

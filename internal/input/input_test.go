@@ -143,6 +143,7 @@ func TestSizes(t *testing.T) {
 	for text, want := range map[string]int64{
 		"0": 0, "65536": 65536, "-1": -1, "8MiB": 8 << 20, "8 MB": 8e6, "8mib": 8 << 20, "1.5 GiB": 3 << 29,
 		"64Ki": 64 << 10, "7B": 7, "8.2MB": 8_200_000, ".5KiB": 512, "0.3KiB": 307, "010MiB": 10 << 20,
+		"8\u00a0MiB": 8 << 20,
 	} {
 		if got, err := input.Size(text); err != nil || got != want {
 			t.Errorf("%q: got %d, %v, want %d", text, got, err, want)
@@ -167,6 +168,7 @@ func TestDurations(t *testing.T) {
 		"7d": 7 * day, "1w": 7 * day, "1d12h": 36 * time.Hour, "1h 30m": 90 * time.Minute, "168h0m0s": 7 * day,
 		"1.5h": 90 * time.Minute, "8.2s": 8200 * time.Millisecond, "-5s": -5 * time.Second,
 		"1 day": day, "2 days": 2 * day, "5 min": 5 * time.Minute,
+		"7\u00a0days": 7 * day, "1\u00a0h\u00a030\u00a0min": 90 * time.Minute,
 	} {
 		if got, err := input.Duration(text); err != nil || got != want {
 			t.Errorf("%q: got %v, %v, want %v", text, got, err, want)
