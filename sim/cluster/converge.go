@@ -108,10 +108,10 @@ func (c *Cluster) settleRest() bool {
 		return true
 	}
 	prove() // the nodes may have found more damage meanwhile
-	if home := c.Groups[view.MetadataGroup-1]; home.IsMetadata && home.Unrecoverable != "" {
+	if meta := c.Groups[view.MetadataGroup-1]; meta.IsMetadata && meta.Unrecoverable != "" {
 		for _, g := range c.Groups {
 			if r.UnsettledIn(g) != "" {
-				g.Unrecoverable = home.Unrecoverable
+				g.Unrecoverable = meta.Unrecoverable
 			}
 		}
 	}

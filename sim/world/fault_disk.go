@@ -87,10 +87,10 @@ func (m *Machine) applyCapacity() {
 		full = full || f.Bytes == 0
 		bytes = tighter(bytes, m.capacityUnder(f))
 	}
-	if m.cramped {
-		m.crampedEnd = m.Local()
+	if m.lowOnSpace {
+		m.lowOnSpaceEnd = m.Local()
 	}
-	m.cramped = full || bytes > 0
+	m.lowOnSpace = full || bytes > 0
 	m.disk.SetFull(full)
 	m.disk.SetCapacity(bytes)
 }

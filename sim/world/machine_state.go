@@ -37,8 +37,8 @@ type MachineState struct {
 	lostNs sim.Time
 	inCore bool
 
-	cramped    bool  // a fault limits the capacity of the disk
-	crampedEnd int64 // when the last one ended, by the clock of the machine
+	lowOnSpace    bool  // a fault limits the capacity of the disk
+	lowOnSpaceEnd int64 // when the last one ended, by the clock of the machine
 }
 
 // Disk is what can be read of a disk. The methods are those of diskmodel.Disk.
@@ -150,10 +150,10 @@ func (m *MachineState) RefusedRoom() bool { return m.disk.Stats().NoSpace > m.ro
 
 // RoomyNs returns for how long, by the machine's clock, no fault has limited the room on its disk.
 func (m *MachineState) RoomyNs() int64 {
-	if m.cramped || m.Short() {
+	if m.lowOnSpace || m.Short() {
 		return 0
 	}
-	return m.Local() - max(m.crampedEnd, m.ShortageEnd())
+	return m.Local() - max(m.lowOnSpaceEnd, m.ShortageEnd())
 }
 
 // Short reports whether the disk lacks a resource now.

@@ -6,18 +6,15 @@ import (
 	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
-// Attempt is one request of a client to a node, and its answer.
-type Attempt = runs.Attempt
-
 // requests stores in the Attempt what a client has requested of a log.
-func requests(a *Attempt, kind checker.OpKind, topic string, partition int32, offset int64) {
+func requests(a *runs.Attempt, kind checker.OpKind, topic string, partition int32, offset int64) {
 	if a != nil {
 		a.Kind, a.Topic, a.Partition, a.Offset = kind, topic, partition, offset
 	}
 }
 
 // receives stores in the Attempt what a node has answered about a log.
-func receives(a *Attempt, code engine.Code, offset int64) {
+func receives(a *runs.Attempt, code engine.Code, offset int64) {
 	if a != nil {
 		a.Code, a.Answer, a.Answered = int(code), offset, code.String()
 	}

@@ -37,15 +37,15 @@ type Cluster interface {
 	// the answer to the client. If the connection is refused or reset, failed() is called. If the request or
 	// the answer gets lost, neither deliver() nor failed() is called. The result is nil if nobody observes
 	// the run.
-	Send(client int, node env.NodeID, bytes int, invoke func(to Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt
+	Send(client int, node env.NodeID, bytes int, invoke func(to Node, reply func(bytes int, deliver func())), failed func(error)) *runs.Attempt
 	// SendKafka is like Send, but a node also refuses the request while its Kafka port is closed.
-	SendKafka(client int, node env.NodeID, bytes int, invoke func(to Node, reply func(bytes int, deliver func())), failed func(error)) *Attempt
+	SendKafka(client int, node env.NodeID, bytes int, invoke func(to Node, reply func(bytes int, deliver func())), failed func(error)) *runs.Attempt
 	// Dial begins a TCP connection from a client to the Kafka port of a node. done() is called when it is accepted or
 	// has failed.
 	Dial(client int, node env.NodeID, done func(error)) *netmodel.Conn
 	// Observe tells the observer of the run about a request that shares a packet with another one. The
 	// result is nil if nobody observes the run.
-	Observe(client int, node env.NodeID, request string) *Attempt
+	Observe(client int, node env.NodeID, request string) *runs.Attempt
 
 	// Straggle does what a leader does with the first batch of a transaction in a partition of TransactionTopic, but
 	// slowly: it gets a permit now, and proposes the batch after the delay.

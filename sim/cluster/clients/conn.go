@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // OverheadBytes is the assumed size of a request or an answer without its
@@ -25,7 +26,7 @@ var _ client.Conn = conn{}
 func (n conn) Produce(node env.NodeID, r engine.ProduceRequest, done func(engine.ProduceResponse, error)) {
 	n.c.Probes().Asks(n.from, node)
 	r.Batch = bytes.Clone(r.Batch)
-	var at *Attempt
+	var at *runs.Attempt
 	at = n.c.Send(n.from, node, OverheadBytes+len(r.Batch), func(to Node, reply func(int, func())) {
 		to.Produce(r, func(a engine.ProduceResponse) {
 			reply(OverheadBytes, func() {
@@ -43,7 +44,7 @@ func (n conn) Produce(node env.NodeID, r engine.ProduceRequest, done func(engine
 
 func (n conn) Fetch(node env.NodeID, r engine.FetchRequest, done func(engine.FetchResponse, error)) {
 	n.c.Probes().Asks(n.from, node)
-	var at *Attempt
+	var at *runs.Attempt
 	at = n.c.Send(n.from, node, OverheadBytes, func(to Node, reply func(int, func())) {
 		to.Fetch(r, func(a engine.FetchResponse) {
 			a.Batches = bytes.Clone(a.Batches)
@@ -62,7 +63,7 @@ func (n conn) Fetch(node env.NodeID, r engine.FetchRequest, done func(engine.Fet
 
 func (n conn) ListOffsets(node env.NodeID, r engine.ListOffsetsRequest, done func(engine.ListOffsetsResponse, error)) {
 	n.c.Probes().Asks(n.from, node)
-	var at *Attempt
+	var at *runs.Attempt
 	at = n.c.Send(n.from, node, OverheadBytes, func(to Node, reply func(int, func())) {
 		to.ListOffsets(r, func(a engine.ListOffsetsResponse) {
 			reply(OverheadBytes, func() {
@@ -77,7 +78,7 @@ func (n conn) ListOffsets(node env.NodeID, r engine.ListOffsetsRequest, done fun
 
 func (n conn) DeleteRecords(node env.NodeID, r engine.DeleteRecordsRequest, done func(engine.DeleteRecordsResponse, error)) {
 	n.c.Probes().Asks(n.from, node)
-	var at *Attempt
+	var at *runs.Attempt
 	at = n.c.Send(n.from, node, OverheadBytes, func(to Node, reply func(int, func())) {
 		to.DeleteRecords(r, func(a engine.DeleteRecordsResponse) {
 			reply(OverheadBytes, func() {

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // These times apply to clients that send requests to a group's coordinator. Kafka's clients wait
@@ -41,7 +42,7 @@ func (g *groupClient) ask(node env.NodeID, request kmsg.Request, patience time.D
 		}
 	}
 	timer := g.c.Scheduler().After(patience, func() { once(nil) })
-	var at *Attempt
+	var at *runs.Attempt
 	at = g.conn.exchange(node, request, func(r kmsg.Response) {
 		timer.Stop()
 		if at != nil {

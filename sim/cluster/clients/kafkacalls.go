@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // target is the partition that a request is about, and the node that gets the request.
@@ -21,7 +22,7 @@ type kafkaCall[Request, Response any] struct {
 	target
 	r        Request
 	done     func(Response, error)
-	attempt  *Attempt
+	attempt  *runs.Attempt
 	follower bool // the node is a follower that the leader has named for fetches
 }
 

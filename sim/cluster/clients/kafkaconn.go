@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // kafkaHabits describes how a simulated client uses Kafka's protocol. Each field is a choice that
@@ -69,7 +70,7 @@ const SuperUser = "sim"
 
 // exchange sends a request to a node. When the response arrives, it decodes the response and passes
 // it to done(). After an error of the connection, it calls failed().
-func (n *kafkaConn) exchange(node env.NodeID, request kmsg.Request, done func(kmsg.Response), failed func(error)) *Attempt {
+func (n *kafkaConn) exchange(node env.NodeID, request kmsg.Request, done func(kmsg.Response), failed func(error)) *runs.Attempt {
 	s := n.sessionFor(node, request)
 	if s == nil {
 		return n.exchangeOn(nil, node, request, done, failed)
@@ -89,7 +90,7 @@ func (n *kafkaConn) exchange(node env.NodeID, request kmsg.Request, done func(km
 // exchangeOn is exchange on a connection with a fetch session, or on any other one if that is nil.
 func (n *kafkaConn) exchangeOn(
 	on *Connection, node env.NodeID, request kmsg.Request, done func(kmsg.Response), failed func(error),
-) *Attempt {
+) *runs.Attempt {
 	n.correlation++
 	correlation := n.correlation
 	sent := kmsg.NewRequestFormatter(kmsg.FormatterClientID(cmp.Or(n.user, SuperUser))).AppendRequest(nil, request, correlation)
@@ -157,7 +158,7 @@ func (n *kafkaConn) ListOffsets(node env.NodeID, r engine.ListOffsetsRequest, do
 	part.Partition, part.Timestamp = r.Partition, r.Timestamp
 	topic.Topic, topic.Partitions = r.Topic, []kmsg.ListOffsetsRequestTopicPartition{part}
 	request.Topics = []kmsg.ListOffsetsRequestTopic{topic}
-	var at *Attempt
+	var at *runs.Attempt
 	at = n.exchange(node, request, func(body kmsg.Response) {
 		response := body.(*kmsg.ListOffsetsResponse)
 		if len(response.Topics) != 1 || response.Topics[0].Topic != r.Topic || len(response.Topics[0].Partitions) != 1 ||
@@ -182,7 +183,7 @@ func (n *kafkaConn) DeleteRecords(node env.NodeID, r engine.DeleteRecordsRequest
 	part.Partition, part.Offset = r.Partition, r.Offset
 	topic.Topic, topic.Partitions = r.Topic, []kmsg.DeleteRecordsRequestTopicPartition{part}
 	request.Topics = []kmsg.DeleteRecordsRequestTopic{topic}
-	var at *Attempt
+	var at *runs.Attempt
 	at = n.exchange(node, request, func(body kmsg.Response) {
 		response := body.(*kmsg.DeleteRecordsResponse)
 		if len(response.Topics) != 1 || response.Topics[0].Topic != r.Topic || len(response.Topics[0].Partitions) != 1 ||

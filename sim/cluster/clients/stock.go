@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/client"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // The versions of the requests of stock producers. They have leader epochs, and refusals can name the leader (KIP-951).
@@ -143,7 +144,7 @@ func (p *stockProducer) send(c *stockConn, b *stockBatch) {
 	b.sent = true
 	b.outcome.Node = c.node
 	b.outcome.Attempts++
-	var attempt *Attempt
+	var attempt *runs.Attempt
 	attempt = c.send(request, func(body kmsg.Response) {
 		b.sent = false
 		response, ok := body.(*kmsg.ProduceResponse)

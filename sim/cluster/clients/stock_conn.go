@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/netmodel"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 var (
@@ -43,7 +44,7 @@ type stockRequest struct {
 	body        kmsg.Request
 	correlation int32
 	sentNs      sim.Time
-	attempt     *Attempt
+	attempt     *runs.Attempt
 	done        func(kmsg.Response) // gets nil if the connection ends
 }
 
@@ -109,7 +110,7 @@ func (c *stockConn) accepted() {
 }
 
 // send sends a request on an open connection, and returns what the observer of the run has got, or nil.
-func (c *stockConn) send(body kmsg.Request, done func(kmsg.Response)) *Attempt {
+func (c *stockConn) send(body kmsg.Request, done func(kmsg.Response)) *runs.Attempt {
 	p := c.p
 	p.correlation++
 	c.usedNs = p.now()

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/runs"
 )
 
 // stockMetadata is what a stock producer believes about the cluster, and the state of its requests for metadata. No run
@@ -64,7 +65,7 @@ func (p *stockProducer) refresh() {
 	request.Version = stockMetadataVersion
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: new(p.topic)}}
 	m.asked = true
-	var attempt *Attempt
+	var attempt *runs.Attempt
 	attempt = m.source.send(request, func(body kmsg.Response) {
 		m.asked = false
 		if response, ok := body.(*kmsg.MetadataResponse); ok {
@@ -96,7 +97,7 @@ func (p *stockProducer) notAnswered() {
 }
 
 // learn believes an answer.
-func (p *stockProducer) learn(response *kmsg.MetadataResponse, attempt *Attempt) {
+func (p *stockProducer) learn(response *kmsg.MetadataResponse, attempt *runs.Attempt) {
 	m := &p.known
 	source := p.known.source
 	bootstrapped := m.brokers == nil
