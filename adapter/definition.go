@@ -31,7 +31,7 @@ func (c *Config) definition() []rpc.Setting {
 			Key:   fmt.Sprintf("the retention of topic %s", t.Name),
 			Value: fmt.Sprintf("%d bytes, %v (0 means forever)", t.RetentionBytes, time.Duration(t.Retention)),
 		}, rpc.Setting{
-			// Nodes with older versions do not report this value. If it were a part of
+			// The previous release reports this value under a key of its own. If it were a part of
 			// topicSetting, the setting of such a node would always differ from ours.
 			Key:   fmt.Sprintf("the setting unreplicated of topic %s", t.Name),
 			Value: strconv.FormatBool(t.Unreplicated),

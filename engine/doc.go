@@ -173,8 +173,7 @@
 // Package transactions describes the protocol and its promises. The leaders of the partitions of
 // GroupTopic coordinate transactional ids as well as consumer groups, so only managed clusters have
 // transactions. They are enabled for good when the first transactional producer starts
-// (metadata.EnableTransactions). That waits until every node has announced that it knows them.
-// Unreplicated partitions take part in no transaction.
+// (metadata.EnableTransactions). Unreplicated partitions take part in no transaction.
 //
 // # Time
 //

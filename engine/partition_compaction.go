@@ -49,8 +49,6 @@ func (n *Node) compactLogs() {
 // compact proposes to end the active segment if that segment is older than segment.ms, and proposes
 // the next command that the compaction of the log needs. An unreplicated log ends its segment at once.
 //
-// A topic has the settings of compaction only if all nodes know these commands.
-//
 // The parameter `nowMs` is the present time in milliseconds since the Unix epoch, or 0 if it is not
 // known. If the clocks of the nodes differ, it is the earliest possible time.
 func (p *partition) compact(nowMs int64) {

@@ -9,8 +9,7 @@ import (
 )
 
 // Idempotent producers expire by the time that the leader writes into the log (package producer). A log gets
-// it first when it has such a producer and all nodes know the command. Until then it has the rules of earlier
-// releases, which can still read it.
+// it first when it has such a producer. Until then it has the rules of earlier releases.
 
 // producerLog is a log with a producer table.
 type producerLog interface {

@@ -37,8 +37,8 @@ import (
 //	peer  frames, each with its length before it (4 bytes, little endian)
 //	node  8 bytes   only if a frame was too large: the size of the largest one that it accepts
 //
-// If one of the two nodes uses TLS or is an older version, or if there is no such connection for another
-// reason, the frames are sent on the stream.
+// If one of the two nodes uses TLS, or if there is no such connection for another reason, the frames are sent on the
+// stream.
 
 const (
 	directPreface = 0x01

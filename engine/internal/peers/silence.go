@@ -26,8 +26,8 @@ type offline struct {
 	at    time.Duration // when this node made or received the list
 }
 
-// has reports whether a node is in the list. A list that is no longer repeated does not count: its controller may have
-// been replaced by a node with an older program, which sends no lists.
+// has reports whether a node is in the list. A list that is no longer repeated does not count: its controller may be
+// gone.
 func (o *offline) has(node env.NodeID, now time.Duration) bool {
 	return now-o.at < OfflineAfter && slices.Contains(o.nodes, node)
 }
@@ -83,8 +83,8 @@ func (t *Table) TellOffline(note *announce.Note, term uint64) {
 	}
 }
 
-// JudgedOffline reports whether Kafka clients should not use a node. A controller of an earlier release also lists a
-// node if only their link is broken, so the list does not apply to a node that this one is in contact with.
+// JudgedOffline reports whether Kafka clients should not use a node. The list may be outdated, so it does not apply to
+// a node that this one is in contact with.
 func (t *Table) JudgedOffline(node env.NodeID, now time.Duration) bool {
 	vouched := node != t.cfg.Self && t.Service(node).Has(announce.Frequent) && t.FramesGoBothWays(node, now)
 	return t.offline.has(node, now) && !vouched
