@@ -230,12 +230,12 @@ func (s *story) fates() *[]string {
 func TestSlowLinksAllocateNothing(t *testing.T) {
 	s := newStory(t, 1, Link{BytesPerSecond: 1 << 20, QueueBytes: 1 << 20}, 1)
 	s.Net.Attach(2, func(f func()) { f() }).Attach(silent{})
-	frame := make([]byte, 200)
+	pieces := [][]byte{make([]byte, 200)} // made once, because the caller would allocate this list
 	s.settle()
 	if allocs := testing.AllocsPerRun(100, func() {
 		for range 50 {
 			for lane := range env.Lanes {
-				s.hosts[1].Send(2, lane, frame)
+				s.hosts[1].Send(2, lane, pieces...)
 			}
 		}
 		s.settle()

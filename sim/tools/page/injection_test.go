@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
+	"github.com/lockstep-log/lockstep/sim/cluster/enginestory"
 	"github.com/lockstep-log/lockstep/sim/runs"
 	"github.com/lockstep-log/lockstep/sim/tools/story"
 )
@@ -21,6 +22,7 @@ func hostileStory() *story.Story {
 	a := &runs.Attempt{Node: 1, SentNs: 1_000_000, AnsweredNs: 2_000_000, Kind: checker.Produce, Topic: hostile, Batch: batch.Build(), Error: hostile}
 	f := &runs.Strike{Kind: "crash", Text: hostile, Nodes: []uint64{1}, AtNs: 500_000, EndNs: 3_000_000}
 	return &story.Story{
+		Narrator: enginestory.Narrator{},
 		Scenario: hostile, Nodes: []uint64{1}, Clients: 1, EndNs: 4_000_000,
 		Groups:     []checker.Group{{ID: 1, Topic: hostile}, {ID: 2, Topic: "<b>bold</b>"}},
 		Events:     []story.Event{{AtNs: 500_000, Kind: story.FaultBegan, Fault: f}, {AtNs: 1_000_000, Kind: story.Requested, Attempt: a}, {AtNs: 2_000_000, Kind: story.Answered, Attempt: a, Causes: []int32{1}}},
