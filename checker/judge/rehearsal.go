@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/checker/judge/rehearsal"
 	"github.com/lockstep-log/lockstep/diskmodel"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/sim"
+	"github.com/lockstep-log/lockstep/sim/cluster/rehearsal"
 	"github.com/lockstep-log/lockstep/sim/cluster/view"
 )
 

@@ -63,8 +63,7 @@ const floors = `
 	    internal/replicated
 	    sim/cluster/enginestory sim/cluster/probes sim/cluster/view sim/tools/sweep
 	8:  adapter/kafka adapter/rpc
-	    checker/judge/rehearsal
-	    sim/cluster/clients sim/programs/binaries sim/tools/commands
+	    sim/cluster/clients sim/cluster/rehearsal sim/programs/binaries sim/tools/commands
 	9:  adapter checker/judge sim/programs/clusterfile sim/programs/compose sim/tools/harness
 	10: internal/embedded sim/cluster simtest/programs simtest/whole
 	11: . sim/requests

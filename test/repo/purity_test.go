@@ -24,7 +24,7 @@ var purePackages = []string{
 	"./scenarios/...",
 	"./sim", "./sim/eventloop", "./sim/protocols", "./sim/runs", "./sim/schedule", "./sim/steps", "./sim/timeline",
 	"./sim/world",
-	"./sim/cluster", "./sim/cluster/clients", "./sim/cluster/probes", "./sim/cluster/view",
+	"./sim/cluster", "./sim/cluster/clients", "./sim/cluster/probes", "./sim/cluster/rehearsal", "./sim/cluster/view",
 	"./sim/programs/expected", "./sim/programs/rules",
 }
 
