@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -24,11 +23,6 @@ func (s *ClientService) Nodes(ctx context.Context, _ *clientpb.NodesRequest) (*c
 	return &clientpb.NodesResponse{Nodes: nodesToProto(m.Nodes)}, nil
 }
 
-// remover is a Node that can remove another node by force, but only if that node does not answer.
-type remover interface {
-	RemoveLost(node env.NodeID, timeout time.Duration, done func(engine.AdminResponse))
-}
-
 // Administer implements clientpb.ClientServer.
 func (s *ClientService) Administer(ctx context.Context, r *clientpb.AdministerRequest) (*clientpb.AdministerResponse, error) {
 	c, err := metadata.DecodeCommand(r.GetCommand())
@@ -37,8 +31,8 @@ func (s *ClientService) Administer(ctx context.Context, r *clientpb.AdministerRe
 	}
 	resp, err := call(ctx, s.loop, func(done func(engine.AdminResponse)) {
 		remove, isRemove := c.(metadata.RemoveNode)
-		if checking, ok := s.as(ctx).(remover); isRemove && ok && remove.Force && !r.GetEvenIfItAnswers() {
-			checking.RemoveLost(remove.Node, waitOf(r.GetTimeoutMs()), done)
+		if isRemove && remove.Force && !r.GetEvenIfItAnswers() {
+			s.as(ctx).RemoveLost(remove.Node, waitOf(r.GetTimeoutMs()), done)
 			return
 		}
 		s.as(ctx).Administer(metadata.AsGiven(c), waitOf(r.GetTimeoutMs()), done)

@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/quota"
+	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
 // Node is what the client service needs of a node; *engine.Node implements it. All methods are
@@ -28,12 +29,19 @@ type Node interface {
 	Metadata(topics []string) engine.MetadataResponse
 	AskMetadata(topics []string, timeout time.Duration, done func(engine.MetadataResponse))
 	Administer(c metadata.Command, timeout time.Duration, done func(engine.AdminResponse))
+	RemoveLost(node env.NodeID, timeout time.Duration, done func(engine.AdminResponse))
 	Cluster() *metadata.State
 	ClusterBarrier(timeout time.Duration, done func(engine.Code))
 	TransferLeader(topic string, partition int32, to env.NodeID, done func(engine.Code))
 	NewProducerID(timeout time.Duration, done func(id int64, code engine.Code))
 	Ready() bool
 	Full() bool
+
+	// These methods let a partition continue with the replica that an operator chooses.
+	Differences() []engine.Difference
+	StoppedLog(g env.GroupID) *wal.Log
+	ChooseReplica(g env.GroupID, done func(error))
+	RecoverPartition(plan engine.Recovery, done func(error))
 }
 
 // ClientService serves the requests of clients by calling the node on its event loop.

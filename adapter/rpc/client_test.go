@@ -25,6 +25,8 @@ import (
 
 // fakeNode returns configured answers and records the requests.
 type fakeNode struct {
+	rpc.Node // nil; only the methods that are defined below are called
+
 	ready    bool
 	silent   bool // produce requests are never answered
 	asked    []any

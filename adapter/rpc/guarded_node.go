@@ -60,18 +60,14 @@ func (n guardedNode) Administer(command metadata.Command, timeout time.Duration,
 	n.Node.Administer(command, timeout, done)
 }
 
-// RemoveLost is like Administer, but only removes lost nodes.
+// RemoveLost implements Node.
 func (n guardedNode) RemoveLost(node env.NodeID, timeout time.Duration, done func(engine.AdminResponse)) {
 	command := metadata.RemoveNode{Node: node, Force: true}
 	if bad := mayAdminister(n.Caller(), command); bad != nil {
 		done(*bad)
 		return
 	}
-	if checking, ok := n.Node.(remover); ok {
-		checking.RemoveLost(node, timeout, done)
-		return
-	}
-	n.Node.Administer(command, timeout, done)
+	n.Node.RemoveLost(node, timeout, done)
 }
 
 // mayAdminister returns an error if the access rules do not allow this client to execute the command.

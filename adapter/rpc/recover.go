@@ -20,15 +20,12 @@ func (s replicasService) Recover(ctx context.Context, r *clientpb.RecoverRequest
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	refusal, err := call(ctx, s.clients.loop, func(done func(error)) {
-		n, ok := s.clients.node.(chooser)
-		switch err := s.mayAlter(ctx); {
-		case err != nil:
+		if err := s.mayAlter(ctx); err != nil {
 			done(err)
-		case !ok:
-			done(engine.ErrPlanOutdated)
-		default:
-			n.RecoverPartition(engine.Recovery{Group: c.Group, Copy: c, Term: r.GetTerm(), Index: r.GetIndex()}, done)
+			return
 		}
+		plan := engine.Recovery{Group: c.Group, Copy: c, Term: r.GetTerm(), Index: r.GetIndex()}
+		s.clients.node.RecoverPartition(plan, done)
 	})
 	switch {
 	case err != nil:

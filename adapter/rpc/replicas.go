@@ -16,14 +16,6 @@ import (
 	"github.com/lockstep-log/lockstep/engine/wal"
 )
 
-// chooser is a Node whose partitions can continue with the replica that an operator chooses.
-type chooser interface {
-	Differences() []engine.Difference
-	StoppedLog(g env.GroupID) *wal.Log
-	ChooseReplica(g env.GroupID, done func(error))
-	RecoverPartition(plan engine.Recovery, done func(error))
-}
-
 // replicasService implements clientpb.ReplicasServer.
 type replicasService struct {
 	clientpb.UnimplementedReplicasServer
@@ -37,15 +29,14 @@ var errNotStopped = status.Error(codes.FailedPrecondition, engine.ErrNotStopped.
 
 // stopped returns the group of a partition whose replica has stopped, if the sender may alter the
 // cluster. It must be called on the event loop.
-func (s replicasService) stopped(ctx context.Context, topic string, partition int32) (chooser, env.GroupID, error) {
+func (s replicasService) stopped(ctx context.Context, topic string, partition int32) (Node, env.GroupID, error) {
 	if err := s.mayAlter(ctx); err != nil {
 		return nil, 0, err
 	}
-	if n, ok := s.clients.node.(chooser); ok {
-		for _, d := range n.Differences() {
-			if d.Stopped && d.Topic == topic && d.Partition == partition {
-				return n, d.Group, nil
-			}
+	n := s.clients.node
+	for _, d := range n.Differences() {
+		if d.Stopped && d.Topic == topic && d.Partition == partition {
+			return n, d.Group, nil
 		}
 	}
 	return nil, 0, errNotStopped
