@@ -23,7 +23,7 @@ func (n *Node) newKafkaServer(connections int) *kafkaServer {
 		data = n.cfg.Data
 	}
 	requests, answers := n.budgets.Memory()
-	return &kafkaServer{connections: kafka.New(n.loop, n.engine, kafka.Config{
+	return &kafkaServer{connections: kafka.New(n.loop, n.engine, n.engine.Guide(), kafka.Config{
 		Connections: connections, Requests: requests, Answers: answers, LogDir: data, Log: n.log,
 		Ports: n.kafkaPorts, ListenerAddress: n.engine.Guide().ListenerAddress,
 		Login: n.kafkaLogin(), SuperUsers: n.cfg.superUsers(), Meter: &n.meter, AutoCreateTopics: n.cfg.AutoCreateTopics,

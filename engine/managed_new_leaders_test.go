@@ -94,7 +94,8 @@ func TestANodeStopsWhileItWaitsForLeaders(t *testing.T) {
 	create := &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 60000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}
 	var got []kmsg.CreateTopicsResponseTopic
 	h.do(func() {
-		kafka.NewServer(h.node).Handle(&kafka.Request{Key: create.Key(), Version: 5, Body: create}, func(r *kafka.Response) {
+		server := kafka.NewServer(h.node, h.node.Guide())
+		server.Handle(&kafka.Request{Key: create.Key(), Version: 5, Body: create}, func(r *kafka.Response) {
 			got = r.Body.(*kmsg.CreateTopicsResponse).Topics
 		})
 	})

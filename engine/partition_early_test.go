@@ -92,7 +92,8 @@ func TestFirstRequestsToANewCoordinator(t *testing.T) {
 		commit := &kmsg.OffsetCommitRequest{Version: 5, Group: "a", Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
 			Topic: "t", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1}},
 		}}}
-		kafka.NewServer(w.nodes[id-1].node).Handle(&kafka.Request{Key: commit.Key(), Version: 5, Body: commit}, done)
+		server := kafka.NewServer(w.nodes[id-1].node, w.nodes[id-1].node.Guide())
+		server.Handle(&kafka.Request{Key: commit.Key(), Version: 5, Body: commit}, done)
 	})
 	if code := committed.Body.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
 		t.Fatal("the commit fails with error", code)
@@ -106,7 +107,8 @@ func TestFirstRequestsToANewCoordinator(t *testing.T) {
 		l.do(func() {
 			send := func(r kmsg.Request, code func(kmsg.Response) int16) {
 				r.SetVersion(min(r.MaxVersion(), 7))
-				kafka.NewServer(l.node).Handle(&kafka.Request{Key: r.Key(), Version: r.GetVersion(), Body: r}, func(a *kafka.Response) {
+				server := kafka.NewServer(l.node, l.node.Guide())
+				server.Handle(&kafka.Request{Key: r.Key(), Version: r.GetVersion(), Body: r}, func(a *kafka.Response) {
 					codes[kmsg.NameForKey(r.Key())] = code(a.Body)
 				})
 			}
@@ -117,7 +119,9 @@ func TestFirstRequestsToANewCoordinator(t *testing.T) {
 		})
 		var list *kmsg.ListGroupsResponse
 		l.do(func() {
-			kafka.NewServer(l.node).Handle(&kafka.Request{Key: int16(kmsg.ListGroups), Version: 4, Body: &kmsg.ListGroupsRequest{Version: 4}}, func(a *kafka.Response) {
+			server := kafka.NewServer(l.node, l.node.Guide())
+			ask := &kafka.Request{Key: int16(kmsg.ListGroups), Version: 4, Body: &kmsg.ListGroupsRequest{Version: 4}}
+			server.Handle(ask, func(a *kafka.Response) {
 				list = a.Body.(*kmsg.ListGroupsResponse)
 			})
 		})

@@ -107,15 +107,14 @@ type Listener struct {
 }
 
 // New returns a listener that passes requests to a node on its event loop.
-func New(loop *osenv.Loop, node kafka.Node, cfg Config) *Listener {
+func New(loop *osenv.Loop, node kafka.Node, guide kafka.Guide, cfg Config) *Listener {
 	cfg.setDefaults()
 	s := &Listener{
 		cfg: cfg, loop: loop, counters: newCounters(), refusals: secure.NewRefusals(cfg.Log), closing: make(chan struct{}), requests: cfg.Requests, fields: memory.NewBudget(cfg.Requests.Use().Limit), answers: cfg.Answers,
 		openers: make(chan *record.Opener, runtime.GOMAXPROCS(0)), open: map[*connection]struct{}{},
 	}
 	s.node = node
-	s.server = kafka.NewServer(counted(node, s.counters))
-	s.server.Guide = kafka.GuideOf(node)
+	s.server = kafka.NewServer(countedNode{node, s.counters}, guide)
 	s.server.CanonicalHost = login.Host
 	s.server.LogDir, s.server.Protected, s.server.SuperUsers = cfg.LogDir, cfg.demandsLogin(), cfg.SuperUsers
 	s.server.Clock, s.server.ListenerAddress = loop, cfg.ListenerAddress

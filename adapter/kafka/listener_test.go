@@ -25,6 +25,7 @@ import (
 	"github.com/lockstep-log/lockstep/adapter/osenv"
 	"github.com/lockstep-log/lockstep/engine"
 	protocol "github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
 )
@@ -34,6 +35,7 @@ import (
 type node struct {
 	protocol.Node // nil; only the methods that are defined below are called
 
+	state   *metadata.State // nil if the cluster has no metadata, and so no quotas
 	produce func(r engine.ProduceRequest, done func(engine.ProduceResponse))
 	fetch   func(r engine.FetchRequest, done func(engine.FetchResponse))
 }
@@ -43,8 +45,8 @@ func (n *node) Produce(r engine.ProduceRequest, done func(engine.ProduceResponse
 }
 func (n *node) Fetch(r engine.FetchRequest, done func(engine.FetchResponse)) { n.fetch(r, done) }
 
-// Cluster implements kafka.Node. The cluster has no metadata, and so no quotas.
-func (*node) Cluster() *metadata.State { return nil }
+// Cluster implements kafka.Node.
+func (n *node) Cluster() *metadata.State { return n.state }
 
 // server is a listener on a free port.
 type server struct {
@@ -86,7 +88,7 @@ func serve(t testing.TB, n *node, c kafka.Config) *server {
 		}
 	})
 	s.address, c.Log = s.port.Addr().String(), slog.New(slog.NewTextHandler(&s.log, nil))
-	s.Listener = kafka.New(s.loop, n, c)
+	s.Listener = kafka.New(s.loop, n, kafkatest.SteadyGuide{}, c)
 	s.loop.Start()
 	go func() { _ = s.Serve(s.port) }()
 	t.Cleanup(s.stop)

@@ -113,18 +113,6 @@ type countedNode struct {
 	*counters
 }
 
-// counted returns a countedNode that also implements kafka.Transactions if node does.
-func counted(node kafka.Node, c *counters) kafka.Node {
-	transactions, ok := node.(kafka.Transactions)
-	if !ok {
-		return countedNode{node, c}
-	}
-	return struct {
-		countedNode
-		kafka.Transactions
-	}{countedNode{node, c}, transactions}
-}
-
 func (n countedNode) count(operation string, code engine.Code, produced, fetched int) {
 	n.add(func(s *Stats) {
 		s.Partitions[Answered{operation, code}]++

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -51,6 +52,8 @@ func (n *metadataNode) ClusterBarrier(_ time.Duration, done func(engine.Code)) {
 func (n *metadataNode) ClientAddress(env.NodeID) string { return "node:9092" }
 
 func (n *metadataNode) FindCoordinator(_ string, _ time.Duration, done func(env.NodeID)) { done(1) }
+
+func (n *metadataNode) WhyNoCoordinator(string, bool) string { return "" }
 
 func (n *metadataNode) Coordinator(string) *groups.Coordinator { return nil }
 
@@ -146,7 +149,8 @@ func TestEveryAdministrativeRequestIsAnswered(t *testing.T) {
 	changed := 0
 	rapid.Check(t, func(t *rapid.T) {
 		n := newTransactingNode(t)
-		server, before := kafka.NewServer(n), n.state
+		server := kafka.NewServer(n, kafkatest.SteadyGuide{})
+		before := n.state
 		for range rapid.IntRange(1, 4).Draw(t, "requests") {
 			one := rapid.SampledFrom(all).Draw(t, "request")
 			body := kmsg.RequestForKey(one.ApiKey)
@@ -194,7 +198,8 @@ func (n *repeatingNode) ClusterBarrier(_ time.Duration, done func(engine.Code)) 
 
 func TestNewPartitionsAreNotReportedAsRefusedAfterALostAnswer(t *testing.T) {
 	for _, later := range []engine.Code{engine.None, engine.RequestTimedOut} {
-		server := kafka.NewServer(&repeatingNode{metadataNode: newMetadataNode(t), later: later})
+		server := kafka.NewServer(&repeatingNode{metadataNode: newMetadataNode(t), later: later},
+			kafkatest.SteadyGuide{})
 		r := &kmsg.CreatePartitionsRequest{Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "b", Count: 2}}}
 		got := engine.UnknownServerError
 		server.Handle(&kafka.Request{Key: r.Key(), Body: r}, func(a *kafka.Response) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -28,7 +29,7 @@ func (n lateNode) ClusterBarrier(_ time.Duration, done func(engine.Code)) {
 // does not know yet which topic has the id.
 func TestNewTopicsCannotBeDeletedByID(t *testing.T) {
 	n := newMetadataNode(t)
-	server := kafka.NewServer(lateNode{openNode{n}, t})
+	server := kafka.NewServer(lateNode{openNode{n}, t}, kafkatest.SteadyGuide{})
 	server.Protected = true
 	one := kmsg.NewDeleteTopicsRequestTopic()
 	binary.BigEndian.PutUint64(one.TopicID[:8], n.state.Cluster())

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -177,7 +178,7 @@ func (n *transactingNode) answerAs(t *testing.T, body kmsg.Request, rights []nee
 		}
 		n.do(t, metadata.CreateRules{Rules: []access.Rule{{Type: r.kind, Pattern: access.Literal, Name: name, Principal: "User:u", Host: "*", Operation: r.op, Permission: access.Allow}}})
 	}
-	server := kafka.NewServer(n)
+	server := kafka.NewServer(n, kafkatest.SteadyGuide{})
 	server.Protected = true
 	var got kmsg.Response
 	server.Handle(&kafka.Request{Key: body.Key(), Version: body.GetVersion(), Body: body, Principal: "User:u", Host: "/1.2.3.4"}, func(a *kafka.Response) { got = a.Body })
@@ -227,7 +228,7 @@ func TestRequestsNeedRights(t *testing.T) {
 // TestSuperUsersNeedNoRights checks that a super user may do everything without access rules. A
 // client without a login is never a super user, even if the list of super users has an empty name.
 func TestSuperUsersNeedNoRights(t *testing.T) {
-	server := kafka.NewServer(openNode{newMetadataNode(t)})
+	server := kafka.NewServer(openNode{newMetadataNode(t)}, kafkatest.SteadyGuide{})
 	server.Protected, server.SuperUsers = true, []string{"User:root", ""}
 	for principal, want := range map[string]int16{"User:root": 0, "User:other": 31, "": 31} {
 		server.Handle(&kafka.Request{Key: 29, Body: kmsg.NewPtrDescribeACLsRequest(), Principal: principal}, func(a *kafka.Response) {
@@ -243,7 +244,7 @@ func TestSuperUsersNeedNoRights(t *testing.T) {
 func TestHiddenTopics(t *testing.T) {
 	n := newMetadataNode(t)
 	n.do(t, metadata.CreateRules{Rules: []access.Rule{{Type: access.Topic, Pattern: access.Literal, Name: "a", Principal: "User:u", Host: "*", Operation: access.Read, Permission: access.Allow}}})
-	server := kafka.NewServer(openNode{n})
+	server := kafka.NewServer(openNode{n}, kafkatest.SteadyGuide{})
 	server.Protected = true
 	ask := func(topics ...string) map[string]int16 {
 		r := kmsg.NewPtrMetadataRequest()
@@ -275,7 +276,7 @@ func TestHiddenTopics(t *testing.T) {
 func TestTheTopicOfGroupsIsGuarded(t *testing.T) {
 	n := newMetadataNode(t)
 	n.do(t, metadata.CreateTopic{Name: engine.GroupTopic, Partitions: 1, Factor: 1, Groups: true})
-	server := kafka.NewServer(openNode{n})
+	server := kafka.NewServer(openNode{n}, kafkatest.SteadyGuide{})
 	server.Protected, server.SuperUsers = true, []string{"User:root"}
 	for principal, want := range map[string]int16{"User:root": 0, "User:u": int16(engine.TopicAuthorizationFailed)} {
 		r := kmsg.NewPtrListOffsetsRequest()

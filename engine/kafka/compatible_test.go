@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 	"github.com/lockstep-log/lockstep/engine/record"
 )
@@ -26,7 +27,8 @@ func (n *metadataNode) Produce(_ engine.ProduceRequest, done func(engine.Produce
 // ask sends a request to a server for the node and returns the response.
 func ask[T kmsg.Response](t *testing.T, n kafka.Node, body kmsg.Request) (out T) {
 	t.Helper()
-	kafka.NewServer(n).Handle(&kafka.Request{Key: body.Key(), Version: body.GetVersion(), Body: body}, func(r *kafka.Response) {
+	server := kafka.NewServer(n, kafkatest.SteadyGuide{})
+	server.Handle(&kafka.Request{Key: body.Key(), Version: body.GetVersion(), Body: body}, func(r *kafka.Response) {
 		out = r.Body.(T)
 	})
 	return out

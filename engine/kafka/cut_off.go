@@ -101,24 +101,19 @@ func (c *unhelpedClient) closes(age, now time.Duration) bool {
 	return true
 }
 
-func (s *Server) cutOff() bool { return s.Guide != nil && s.Guide.CutOff() }
-
-// leadsNothing reports whether no client needs its connection to this node for a partition.
-func (s *Server) leadsNothing() bool { return s.Guide != nil && s.Guide.Leading() == 0 }
-
 // sendsAway reports whether the connection has to be closed instead of sending a response. `failed` says that the
 // response has a passing failure.
 func (s *Server) sendsAway(r *Request, body kmsg.Response, failed bool) bool {
 	if s.Clock == nil {
 		return false
 	}
-	useless := s.cutOff() && (s.othersKnowBetter(body) || (failed && forAnyNode(kmsg.Key(body.Key()))))
+	useless := s.guide.CutOff() && (s.othersKnowBetter(body) || (failed && forAnyNode(kmsg.Key(body.Key()))))
 	if !useless && !r.guessed {
 		return false
 	}
 	now := s.Clock.Monotonic()
 	c := s.unhelped.note(r, now)
-	if useless && s.leadsNothing() {
+	if useless && s.guide.Leading() == 0 {
 		if r.noEpoch { // closing has not helped this client, so it needs the time to ask once on each connection
 			return r.Age >= insistsAfter
 		}

@@ -87,7 +87,7 @@ func sentAway(s *Server, body kmsg.Response, age time.Duration) bool {
 
 func cutOffServer(led int) *Server {
 	node := cutOffNode{led: led}
-	return &Server{node: node, Guide: node, Clock: node}
+	return &Server{node: node, guide: node, Clock: node}
 }
 
 func TestACutOffNodeClosesWhatAnotherNodeCouldAnswer(t *testing.T) {
@@ -157,7 +157,7 @@ func TestAClientThatRejectsAnUnheardLeaderIsHelped(t *testing.T) {
 		{"a replica", 1, engine.StateServing, []int32{7, 7, 7, -1, -1, -1, 7, 7, 7, -1, 7}, true},
 	} {
 		node := &deafNode{}
-		s := &Server{node: node, Guide: node, Clock: node}
+		s := &Server{node: node, guide: node, Clock: node}
 		var epochs []int32
 		closed := false
 		for _, second := range []time.Duration{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 15} {
@@ -194,7 +194,7 @@ func TestAClientThatTakesACutOffNodeForTheLeaderIsHelped(t *testing.T) {
 		{4, time.Second, nil},
 	} {
 		node := &loneNode{}
-		s := &Server{node: node, Guide: node, Clock: node}
+		s := &Server{node: node, guide: node, Clock: node}
 		var answered []int
 		for second := 1; second <= 7; second++ {
 			node.now = time.Duration(second) * time.Second

@@ -62,9 +62,6 @@ func (s *Server) fetch(r *Request, done func(kmsg.Response)) {
 				MaxBytes: int(max(1, min(in.PartitionMaxBytes, request.MaxBytes))), MinBytes: minBytes, MaxWait: maxWait,
 				Group: &r.fetches, ReadCommitted: committed, Rack: request.Rack, Listener: r.Listener,
 			}, func(a engine.FetchResponse) {
-				if s.transactions == nil {
-					a.LastStable = a.HighWatermark
-				}
 				fetched(p, &a, committed)
 				if a.Release != nil {
 					r.release = append(r.release, a.Release)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
@@ -51,7 +52,7 @@ type sessionClient struct {
 
 func newSessionClient() *sessionClient {
 	n := &sessionNode{state: map[int32]engine.FetchResponse{}}
-	return &sessionClient{server: kafka.NewServer(n), node: n, maxBytes: 1 << 20}
+	return &sessionClient{server: kafka.NewServer(n, kafkatest.SteadyGuide{}), node: n, maxBytes: 1 << 20}
 }
 
 func firstPartitions(count int32) map[int32]int64 {

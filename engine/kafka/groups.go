@@ -37,8 +37,8 @@ func (s *Server) findCoordinator(r *Request, done func(kmsg.Response)) {
 		*c = kmsg.NewFindCoordinatorResponseCoordinator()
 		c.Key, c.NodeID, c.Port = key, -1, -1
 		find := s.node.FindCoordinator
-		if request.CoordinatorType == transactionCoordinator && s.transactions != nil {
-			find = s.transactions.FindTransactionCoordinator
+		if request.CoordinatorType == transactionCoordinator {
+			find = s.node.FindTransactionCoordinator
 		} else if request.CoordinatorType != groupCoordinator {
 			c.ErrorCode, c.ErrorMessage = transactionalIDAuthFailed, text("there is no coordinator of this type")
 			one()
@@ -72,11 +72,6 @@ type MissingCoordinator struct {
 	Reason        string
 }
 
-// explainer is a node that says why it has found no coordinator; *engine.Node implements it.
-type explainer interface {
-	WhyNoCoordinator(key string, transactional bool) string
-}
-
 // whyNoCoordinator reports and returns the reason why a client gets no coordinator. found is 0, or a coordinator for
 // which there is no address.
 func (s *Server) whyNoCoordinator(r *Request, key string, found env.NodeID) string {
@@ -87,8 +82,8 @@ func (s *Server) whyNoCoordinator(r *Request, key string, found env.NodeID) stri
 		m.Reason = *full
 	case found != 0:
 		m.Reason = fmt.Sprintf("the coordinator is node %d, which is down or has no address on this listener", found)
-	case s.explainer != nil:
-		m.Reason = s.explainer.WhyNoCoordinator(key, transactional)
+	default:
+		m.Reason = s.node.WhyNoCoordinator(key, transactional)
 	}
 	if s.NoCoordinator != nil {
 		s.NoCoordinator(m)

@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 )
 
 // uncoordinatedNode finds no coordinator.
@@ -21,7 +22,7 @@ func (uncoordinatedNode) ClientAddress(env.NodeID) string { return "" }
 func (uncoordinatedNode) WhyNoCoordinator(key string, _ bool) string { return "nobody wants " + key }
 
 func TestTheClientAndTheLogLearnWhyThereIsNoCoordinator(t *testing.T) {
-	s := kafka.NewServer(uncoordinatedNode{newMetadataNode(t)})
+	s := kafka.NewServer(uncoordinatedNode{newMetadataNode(t)}, kafkatest.SteadyGuide{})
 	var logged kafka.MissingCoordinator
 	s.NoCoordinator = func(m kafka.MissingCoordinator) { logged = m }
 	body := &kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: "g"}

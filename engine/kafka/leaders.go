@@ -16,36 +16,11 @@ type Guide interface {
 	AwaitLeader(topic string, number int32, done func(leader env.NodeID, epoch int32))
 }
 
-// GuideOf returns the guide of a node, or nil if it lacks the method Guide of engine.Node.
-func GuideOf(n Node) Guide {
-	if guided, ok := n.(interface{ Guide() *engine.Guide }); ok {
-		return guided.Guide()
-	}
-	return nil
-}
-
-func (s *Server) leaderOf(p *engine.PartitionStatus) env.NodeID {
-	if s.Guide == nil {
-		return p.Leader
-	}
-	return s.Guide.LeaderForClients(p)
-}
-
-// isUnheard reports whether this node does not hear a leader, and so may have missed the end of its leadership.
-func (s *Server) isUnheard(leader env.NodeID) bool {
-	return s.Guide != nil && !s.Guide.Hears(leader)
-}
-
-// mayMissReport reports whether a partition may have a newer leader than this node can know of.
-func (s *Server) mayMissReport(p *engine.PartitionStatus) bool {
-	return s.Guide != nil && s.Guide.MayMissReport(p)
-}
-
 // askMetadata is Node.AskMetadata, but also waits for elections that have just begun.
 func (s *Server) askMetadata(topics []string, done func(engine.MetadataResponse)) {
 	s.node.AskMetadata(topics, metadataWait, func(m engine.MetadataResponse) {
 		again := func() { s.node.AskMetadata(topics, metadataWait, done) }
-		if s.Guide == nil || !s.Guide.AwaitElections(m.Partitions, again) {
+		if !s.guide.AwaitElections(m.Partitions, again) {
 			done(m)
 		}
 	})
@@ -57,12 +32,12 @@ func (s *Server) produceTo(r engine.ProduceRequest, done func(engine.ProduceResp
 	topic := r.Topic
 	number := r.Partition
 	s.node.Produce(r, func(a engine.ProduceResponse) {
-		if a.Err != engine.NotLeaderOrFollower || s.Guide == nil {
+		if a.Err != engine.NotLeaderOrFollower {
 			done(a)
 			return
 		}
 		refused := a
-		s.Guide.AwaitLeader(topic, number, func(leader env.NodeID, epoch int32) {
+		s.guide.AwaitLeader(topic, number, func(leader env.NodeID, epoch int32) {
 			if leader != 0 {
 				refused.Leader = leader
 				refused.LeaderEpoch = epoch
@@ -78,11 +53,11 @@ func (s *Server) fetchFrom(r engine.FetchRequest, done func(engine.FetchResponse
 	topic := r.Topic
 	number := r.Partition
 	s.node.Fetch(r, func(a engine.FetchResponse) {
-		if (a.Err != engine.NotLeaderOrFollower && a.Err != engine.FencedLeaderEpoch) || s.Guide == nil {
+		if a.Err != engine.NotLeaderOrFollower && a.Err != engine.FencedLeaderEpoch {
 			done(a)
 			return
 		}
 		refused := a
-		s.Guide.AwaitLeader(topic, number, func(env.NodeID, int32) { done(refused) })
+		s.guide.AwaitLeader(topic, number, func(env.NodeID, int32) { done(refused) })
 	})
 }

@@ -106,10 +106,11 @@ func (s *Server) describe(r *Request, partitions []engine.PartitionStatus) kmsg.
 			}
 			break
 		}
-		leader := s.leaderOf(p)
+		leader := s.guide.LeaderForClients(p)
 		unreplicated := len(p.Replicas) == 1 && p.LeaderEpoch == 0 // no client knows a newer epoch then
 		_, _, up := s.address(r, leader)
-		doubtful := up && (s.isUnheard(leader) || s.mayMissReport(p))
+		// This node may have missed the end of the leadership, or the report of a newer leader.
+		doubtful := up && (!s.guide.Hears(leader) || s.guide.MayMissReport(p))
 		guessed := (leader != p.Leader || doubtful) && p.LeaderEpoch >= 0 && !unreplicated
 		r.guessed = r.guessed || guessed
 		one := kmsg.NewMetadataResponseTopicPartition()
@@ -151,12 +152,12 @@ func listed(p *engine.PartitionStatus, leader env.NodeID) (replicas, inSync []in
 // answers this request, because every node passes administrative requests on.
 func (s *Server) controller(r *Request, m *engine.MetadataResponse) int32 {
 	controller := m.Controller
-	if s.cutOff() { // this node cannot pass them on
+	if s.guide.CutOff() { // this node cannot pass them on
 		group := engine.PartitionStatus{Leader: m.Controller}
 		for _, n := range m.Nodes {
 			group.Replicas = append(group.Replicas, n.ID)
 		}
-		controller = s.leaderOf(&group)
+		controller = s.guide.LeaderForClients(&group)
 	}
 	if _, _, ok := s.address(r, controller); ok {
 		return int32(controller)

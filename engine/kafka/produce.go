@@ -136,7 +136,7 @@ func (s *Server) refused(request *Request) int16 {
 		return invalidRequiredAcks
 	case r.Version < firstCurrentFormat:
 		return unsupportedForMessageFormat
-	case request.noTransaction, r.TransactionID != nil && s.transactions == nil, r.TransactionID == nil && anyBatch(r, (*record.Header).Transactional):
+	case request.noTransaction, r.TransactionID == nil && anyBatch(r, (*record.Header).Transactional):
 		return transactionalIDAuthFailed
 	case r.Version < firstZstd && anyBatch(r, (*record.Header).Zstd): // KIP-110
 		return unsupportedCompression
@@ -184,7 +184,7 @@ func (s *Server) initProducerID(r *Request, done func(kmsg.Response)) {
 	out := request.ResponseKind().(*kmsg.InitProducerIDResponse)
 	out.ProducerID, out.ProducerEpoch = -1, -1
 	if request.TransactionalID != nil {
-		transactional((*Server).initTransactions)(s, r, done)
+		s.initTransactions(r, done)
 		return
 	}
 	s.node.NewProducerID(answerWithin, func(id int64, code engine.Code) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/record"
 )
 
@@ -30,7 +31,8 @@ func (n produceNode) Produce(_ engine.ProduceRequest, done func(engine.ProduceRe
 func handle(t *testing.T, node Node, request kmsg.Request) (body kmsg.Response) {
 	t.Helper()
 	answered := 0
-	NewServer(node).Handle(&Request{Key: request.Key(), Version: request.GetVersion(), Body: request}, func(r *Response) {
+	server := NewServer(node, kafkatest.SteadyGuide{})
+	server.Handle(&Request{Key: request.Key(), Version: request.GetVersion(), Body: request}, func(r *Response) {
 		r.Finish()
 		body = r.Body
 		answered++

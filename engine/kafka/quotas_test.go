@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -77,7 +78,7 @@ func component(kind string, match kmsg.QuotasMatchType, name *string) kmsg.Descr
 }
 
 func TestQuotasAreChangedAndDescribed(t *testing.T) {
-	s := kafka.NewServer(newMetadataNode(t))
+	s := kafka.NewServer(newMetadataNode(t), kafkatest.SteadyGuide{})
 	slow := new("slow")
 	for _, step := range []struct {
 		kind   string
@@ -127,7 +128,7 @@ func TestQuotasAreChangedAndDescribed(t *testing.T) {
 func TestAClientThatExceedsItsQuotaPauses(t *testing.T) {
 	clock := &stillClock{now: time.Hour}
 	node := &instantNode{newMetadataNode(t), make([]byte, 6000)}
-	s := kafka.NewServer(node)
+	s := kafka.NewServer(node, kafkatest.SteadyGuide{})
 	s.Clock = clock
 	alterQuota(s, "client-id", new("slow"), map[string]float64{"producer_byte_rate": 1000, "consumer_byte_rate": 1000})
 	handle := func(client string, acks int16, body kmsg.Request) (out *kafka.Response) {

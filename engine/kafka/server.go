@@ -14,6 +14,7 @@ import (
 
 // Node is what the server needs of a node; *engine.Node implements it.
 type Node interface {
+	Transactions
 	Produce(r engine.ProduceRequest, done func(engine.ProduceResponse))
 	Fetch(r engine.FetchRequest, done func(engine.FetchResponse))
 	ListOffsets(r engine.ListOffsetsRequest, done func(engine.ListOffsetsResponse))
@@ -29,6 +30,7 @@ type Node interface {
 	LogSizes() []engine.LogSize
 	NewProducerID(timeout time.Duration, done func(id int64, code engine.Code))
 	FindCoordinator(group string, timeout time.Duration, done func(env.NodeID))
+	WhyNoCoordinator(key string, transactional bool) string
 	Coordinator(group string) *groups.Coordinator // nil if another node coordinates the group
 	Coordinators() []*groups.Coordinator
 	GroupBarrier(group string, timeout time.Duration, done func(groups.Code))
@@ -38,11 +40,10 @@ type Node interface {
 
 // Server answers requests. All methods must be called on the node's event loop.
 type Server struct {
-	node         Node
-	transactions Transactions // nil if the node has none
-	creator      *creator
-	sessions     *fetchSessions
-	explainer    explainer // nil if the node does not say why there is no coordinator
+	node     Node
+	guide    Guide
+	creator  *creator
+	sessions *fetchSessions
 	// LogDir is the name of the directory with this node's logs, as Kafka's tools show it.
 	LogDir string
 	// Protected is true if the access rules of the cluster decide what a client may do. If it is
@@ -69,20 +70,14 @@ type Server struct {
 	Missing func(MissingTopic)
 	// NoCoordinator is called, without any limit, when a client finds no coordinator. It may be nil.
 	NoCoordinator func(MissingCoordinator)
-	// Guide tells clients where to go when leaders change or nodes lose contact. It may be nil. NewServer sets it
-	// with GuideOf.
-	Guide Guide
 
 	unhelped unhelped
 }
 
-// NewServer returns a server for a node.
-func NewServer(n Node) *Server {
-	s := &Server{node: n, Meter: new(quota.Meter), sessions: new(fetchSessions)}
+// NewServer returns a server for a node and its guide.
+func NewServer(n Node, guide Guide) *Server {
+	s := &Server{node: n, guide: guide, Meter: new(quota.Meter), sessions: new(fetchSessions)}
 	s.creator = &creator{server: s, unfinished: map[string]bool{}}
-	s.transactions, _ = n.(Transactions)
-	s.Guide = GuideOf(n)
-	s.explainer, _ = n.(explainer)
 	return s
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/access"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
@@ -27,7 +28,7 @@ type firstUse struct {
 
 func newFirstUse(t *testing.T) *firstUse {
 	f := &firstUse{metadataNode: newMetadataNode(t)}
-	f.server = kafka.NewServer(f)
+	f.server = kafka.NewServer(f, kafkatest.SteadyGuide{})
 	f.server.AutoCreateTopics = true
 	f.server.Missing = func(m kafka.MissingTopic) { f.missing = append(f.missing, m) }
 	return f
@@ -287,7 +288,7 @@ func (s *silentController) AskController(_ metadata.Command, _ time.Duration, do
 func TestClientsWaitForAControllerThatIsLate(t *testing.T) {
 	for full, want := range map[string]int16{"": waitForTopic, "the disk of node 1 is full": unknownTopic} {
 		f := newFirstUse(t)
-		f.server = kafka.NewServer(&silentController{f, full})
+		f.server = kafka.NewServer(&silentController{f, full}, kafkatest.SteadyGuide{})
 		f.server.AutoCreateTopics = true
 		f.codes(true, "new")
 		for range 3 {

@@ -13,8 +13,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine/producer"
 )
 
-// Transactions is what the server needs of a Node to serve transactions; *engine.Node implements it. With
-// another Node, the server refuses them.
+// Transactions is the part of Node that serves transactions.
 type Transactions interface {
 	FindTransactionCoordinator(id string, timeout time.Duration, done func(env.NodeID))
 	Transact(c transactions.Command, done func(transactions.Answer))
@@ -37,17 +36,6 @@ const (
 // operationNotAttempted is Kafka's code for the parts of a request that are not executed because another
 // part has failed.
 const operationNotAttempted = 55
-
-// transactional returns a function that serves a request about transactions, unless the node has none.
-func transactional(serve func(*Server, *Request, func(kmsg.Response))) func(*Server, *Request, func(kmsg.Response)) {
-	return func(s *Server, r *Request, done func(kmsg.Response)) {
-		if s.transactions == nil {
-			done(failed(r.Body, transactionalIDAuthFailed))
-			return
-		}
-		serve(s, r, done)
-	}
-}
 
 // fencedFor returns a code as a client knows it. Older clients get INVALID_PRODUCER_EPOCH if they are
 // fenced (KIP-588).
@@ -84,7 +72,7 @@ func (s *Server) initTransactions(r *Request, done func(kmsg.Response)) {
 		answer(transactions.Refused(transactions.InvalidRequest))
 		return
 	}
-	s.transactions.Transact(transactions.Command{
+	s.node.Transact(transactions.Command{
 		Kind: transactions.Init, ID: *request.TransactionalID, Producer: was, TimeoutMs: request.TransactionTimeoutMillis,
 	}, answer)
 }
@@ -110,7 +98,7 @@ func (s *Server) addToTransaction(r *Request, done func(kmsg.Response)) {
 		done(out)
 		return
 	}
-	s.transactions.Transact(c, func(a transactions.Answer) { done(failed(request, fencedFor(r.Version >= 2, a.Code))) })
+	s.node.Transact(c, func(a transactions.Answer) { done(failed(request, fencedFor(r.Version >= 2, a.Code))) })
 }
 
 // joining returns a partition that is to join a transaction, or the reason why it cannot.
@@ -152,12 +140,12 @@ func addedPartitions(request *kmsg.AddPartitionsToTxnRequest, codeOf func(topic 
 
 func (s *Server) addOffsets(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.AddOffsetsToTxnRequest)
-	p, known := s.transactions.OffsetsPartition(request.Group)
+	p, known := s.node.OffsetsPartition(request.Group)
 	if !known {
 		done(failed(request, int16(transactions.NotCoordinator)))
 		return
 	}
-	s.transactions.Transact(transactions.Command{
+	s.node.Transact(transactions.Command{
 		Kind: transactions.Add, ID: request.TransactionalID, Producer: transactions.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch},
 		Partitions: []transactions.Partition{p},
 	}, func(a transactions.Answer) { done(failed(request, fencedFor(r.Version >= 2, a.Code))) })
@@ -165,7 +153,7 @@ func (s *Server) addOffsets(r *Request, done func(kmsg.Response)) {
 
 func (s *Server) endTransaction(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.EndTxnRequest)
-	s.transactions.Transact(transactions.Command{
+	s.node.Transact(transactions.Command{
 		Kind: transactions.End, ID: request.TransactionalID, Producer: transactions.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch},
 		Commit: request.Commit, NewEpoch: r.Version >= firstNewEpoch,
 	}, func(a transactions.Answer) {
@@ -179,14 +167,14 @@ func (s *Server) endTransaction(r *Request, done func(kmsg.Response)) {
 // Only then does it check the member, because the group may change in the meantime.
 func (s *Server) commitInTransaction(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.TxnOffsetCommitRequest)
-	p, known := s.transactions.OffsetsPartition(request.Group)
+	p, known := s.node.OffsetsPartition(request.Group)
 	if !known || s.node.Coordinator(request.Group) == nil {
 		done(failed(request, int16(groups.NotCoordinator)))
 		return
 	}
 	by := transactions.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch}
 	ask := engine.PermitRequest{TransactionalID: request.TransactionalID, Producer: by, Partition: p, Add: r.Version >= firstAddingCommit}
-	s.transactions.Permit(ask, func(permit producer.Permit, code transactions.Code) {
+	s.node.Permit(ask, func(permit producer.Permit, code transactions.Code) {
 		switch code {
 		case transactions.OK:
 		case transactions.CoordinatorNotAvailable, transactions.ConcurrentTransactions:

@@ -27,7 +27,7 @@ func (s *Server) describeTransactions(r *Request, done func(kmsg.Response)) {
 			one()
 			continue
 		}
-		s.transactions.DescribeTransaction(id, func(t *transactions.Transaction, code transactions.Code) {
+		s.node.DescribeTransaction(id, func(t *transactions.Transaction, code transactions.Code) {
 			switch {
 			case code != transactions.OK:
 				d.ErrorCode = int16(code)
@@ -65,7 +65,7 @@ var kafkaPhases = []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", 
 func (s *Server) listTransactions(r *Request, done func(kmsg.Response)) {
 	request := r.Body.(*kmsg.ListTransactionsRequest)
 	out := request.ResponseKind().(*kmsg.ListTransactionsResponse)
-	coordinators := s.transactions.TransactionCoordinators()
+	coordinators := s.node.TransactionCoordinators()
 	pattern, err := wholeMatch(value(request.TransactionalIDPattern))
 	switch {
 	case err != nil:
@@ -118,7 +118,7 @@ func (s *Server) describeProducers(r *Request, done func(kmsg.Response)) {
 	for _, topic := range allowed {
 		for k := range topic.Partitions {
 			p := &topic.Partitions[k]
-			s.transactions.Producers(topic.Topic, p.Partition, func(all []engine.ActiveProducer, code engine.Code) {
+			s.node.Producers(topic.Topic, p.Partition, func(all []engine.ActiveProducer, code engine.Code) {
 				p.ErrorCode = int16(code)
 				for _, a := range all {
 					p.ActiveProducers = append(p.ActiveProducers, kmsg.DescribeProducersResponseTopicPartitionActiveProducer{
@@ -147,10 +147,11 @@ func (s *Server) writeMarkers(r *Request, done func(kmsg.Response)) {
 			for k := range topic.Partitions {
 				p := &topic.Partitions[k]
 				aborts = append(aborts, func(then func()) {
-					s.transactions.AbortTransaction(topic.Topic, p.Partition, m.ProducerID, m.ProducerEpoch, func(code engine.Code) {
-						p.ErrorCode = int16(code)
-						then()
-					})
+					s.node.AbortTransaction(topic.Topic, p.Partition, m.ProducerID, m.ProducerEpoch,
+						func(code engine.Code) {
+							p.ErrorCode = int16(code)
+							then()
+						})
 				})
 			}
 		}

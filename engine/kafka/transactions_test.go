@@ -341,22 +341,3 @@ func TestFetchesNameAbortedTransactions(t *testing.T) {
 		}
 	}
 }
-
-// TestANodeWithoutTransactionsRefusesThem uses a Node that does not implement kafka.Transactions, as programs
-// written for earlier releases do.
-func TestANodeWithoutTransactionsRefusesThem(t *testing.T) {
-	n := openNode{newMetadataNode(t)}
-	for _, r := range []kmsg.Request{
-		transactionalProduce(12, new("a")),
-		&kmsg.InitProducerIDRequest{TransactionalID: new("a")},
-		&kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: "a", CoordinatorType: 1},
-		filled(kmsg.NewPtrAddPartitionsToTxnRequest(), 0),
-		filled(kmsg.NewPtrTxnOffsetCommitRequest(), 0),
-		kmsg.NewPtrEndTxnRequest(),
-		kmsg.NewPtrListTransactionsRequest(),
-	} {
-		if got := ask[kmsg.Response](t, n, r); !slices.Contains(codes(reflect.ValueOf(got)), 53) {
-			t.Errorf("%T: %+v", r, got)
-		}
-	}
-}

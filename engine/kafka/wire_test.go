@@ -23,7 +23,8 @@ func apis(t testing.TB) (keys []kmsg.ApiVersionsResponseApiKey) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kafka.NewServer(nil).Handle(r, func(out *kafka.Response) { keys = out.Body.(*kmsg.ApiVersionsResponse).ApiKeys })
+	kafka.NewServer(nil, nil).Handle(r,
+		func(out *kafka.Response) { keys = out.Body.(*kmsg.ApiVersionsResponse).ApiKeys })
 	return keys
 }
 

@@ -104,7 +104,7 @@ func (x *exercise) askCoordinator(
 			x.found.Violate(clientside.OracleKafka, "a node cannot read the operator's request: "+err.Error())
 			return
 		}
-		kafka.NewServer(n).Handle(r, func(a *kafka.Response) { done(a.Body) })
+		kafka.NewServer(n, n.Guide()).Handle(r, func(a *kafka.Response) { done(a.Body) })
 	})
 	x.tell("has sent %s for %s: %+v", kmsg.NameForKey(request.Key()), key, response)
 	return response

@@ -17,18 +17,14 @@ import (
 // watchedNode passes requests of clients to a node. It also reports the node's answers to the
 // oracles, and to the prober, which counts rare situations.
 type watchedNode struct {
-	servedNode
+	kafka.Node
 	p *process
 }
 
-// servedNode has the methods of engine.Node that Kafka's server uses.
-type servedNode interface {
-	kafka.Node
-	kafka.Transactions
-	Guide() *engine.Guide
-}
-
 func (p *process) watched() watchedNode { return watchedNode{p.node, p} }
+
+// WhyNoCoordinator gives no reason. Simulated clients do not read it, and its wording would change the runs of seeds.
+func (watchedNode) WhyNoCoordinator(string, bool) string { return "" }
 
 // Produce passes the request to the node, and reports the answer to the oracles and the prober.
 func (n watchedNode) Produce(r engine.ProduceRequest, done func(engine.ProduceResponse)) {
@@ -133,7 +129,7 @@ func (n watchedNode) AnswerKafka(on *clients.Connection, b []byte, done func(ans
 func (n watchedNode) listener() *kafkaListener {
 	p := n.p
 	if p.kafka == nil {
-		p.kafka = &kafkaListener{server: kafka.NewServer(n)}
+		p.kafka = &kafkaListener{server: kafka.NewServer(n, p.node.Guide())}
 		p.kafka.server.Clock = p.of.Clock()
 		p.kafka.server.Protected = true
 		p.kafka.server.SuperUsers = []string{access.UserPrefix + clients.SuperUser}

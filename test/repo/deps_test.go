@@ -58,7 +58,7 @@ const floors = `
 	6:  engine sim/programs/expected sim/programs/rules sim/steps sim/tools/page sim/tools/perfetto
 	7:  adapter/login adapter/osenv adapter/rpc/clientpb adapter/rpc/raftpb
 	    checker/clientside checker/models/groupmodel
-	    engine/client engine/kafka
+	    engine/client engine/kafka engine/kafka/kafkatest
 	    examples/kv/store
 	    internal/replicated
 	    sim/cluster/enginestory sim/cluster/probes sim/cluster/view sim/tools/sweep

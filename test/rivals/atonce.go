@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	enginekafka "github.com/lockstep-log/lockstep/engine/kafka"
+	"github.com/lockstep-log/lockstep/engine/kafka/kafkatest"
 	"github.com/lockstep-log/lockstep/engine/record"
 	"github.com/lockstep-log/lockstep/internal/freeport"
 )
@@ -39,7 +40,8 @@ func startAtOnce() (*atOnceNodes, error) {
 	for i, l := range listeners {
 		all.addresses = append(all.addresses, l.Addr().String())
 		loop := osenv.NewLoop(0)
-		server := kafka.New(loop, &atOnce{self: env.NodeID(i + 1), all: all}, kafka.Config{Log: slog.New(slog.DiscardHandler)})
+		node := &atOnce{self: env.NodeID(i + 1), all: all}
+		server := kafka.New(loop, node, kafkatest.SteadyGuide{}, kafka.Config{Log: slog.New(slog.DiscardHandler)})
 		loop.Start()
 		go func() { _ = server.Serve(l) }() // Serve returns when l is closed
 		all.stops = append(all.stops, func() {

@@ -6,13 +6,16 @@ import (
 	"github.com/lockstep-log/lockstep/engine"
 	"github.com/lockstep-log/lockstep/engine/env"
 	"github.com/lockstep-log/lockstep/engine/groups"
+	"github.com/lockstep-log/lockstep/engine/kafka"
 	"github.com/lockstep-log/lockstep/engine/metadata"
 )
 
 // onlyProduces has those methods of kafka.Node that a producer does not need. It answers like a node
 // of a static cluster that does not store the partition, so that a client which creates a topic or
 // reads gets an error.
-type onlyProduces struct{}
+type onlyProduces struct {
+	kafka.Transactions // nil; a producer finds no coordinator, and so begins no transaction
+}
 
 func (onlyProduces) Fetch(_ engine.FetchRequest, done func(engine.FetchResponse)) {
 	done(engine.FetchResponse{Err: engine.NotLeaderOrFollower})
@@ -52,6 +55,12 @@ func (onlyProduces) DryRun(metadata.Command) (*metadata.State, engine.AdminRespo
 var static = engine.AdminResponse{Err: engine.Code(metadata.InvalidRequest), Text: "this cluster only takes records"}
 
 func (onlyProduces) FindCoordinator(_ string, _ time.Duration, done func(env.NodeID)) { done(0) }
+
+func (onlyProduces) FindTransactionCoordinator(_ string, _ time.Duration, done func(env.NodeID)) {
+	done(0)
+}
+
+func (onlyProduces) WhyNoCoordinator(string, bool) string { return static.Text }
 
 func (onlyProduces) Coordinator(string) *groups.Coordinator { return nil }
 

@@ -29,7 +29,9 @@ func TestEveryRequestIsSent(t *testing.T) {
 			source.Write(text)
 		}
 	}
-	kafka.NewServer(nil).Handle(&kafka.Request{Key: int16(kmsg.ApiVersions), Body: kmsg.NewPtrApiVersionsRequest()}, func(r *kafka.Response) {
+	server := kafka.NewServer(nil, nil)
+	request := &kafka.Request{Key: int16(kmsg.ApiVersions), Body: kmsg.NewPtrApiVersionsRequest()}
+	server.Handle(request, func(r *kafka.Response) {
 		served := r.Body.(*kmsg.ApiVersionsResponse).ApiKeys
 		if len(served) < 40 {
 			t.Errorf("only %d requests are served", len(served))
