@@ -277,9 +277,8 @@ func (c *console) nodeOverview(s *Status, n *NodeStatus, before *sample) nodeOve
 	if n.Up {
 		c.seen[n.ID] = seenNode{*n, c.sample.at}
 		in, out := fmt.Sprintf("in %d", n.ID), fmt.Sprintf("out %d", n.ID)
-		if !n.older {
-			c.sample.counters[in], c.sample.counters[out] = int64(n.ProducedBytes), int64(n.FetchedBytes)
-		}
+		c.sample.counters[in] = int64(n.ProducedBytes)
+		c.sample.counters[out] = int64(n.FetchedBytes)
 		o.In, o.Out = c.sample.rate(before, in), c.sample.rate(before, out)
 	}
 	if last, known := c.seen[n.ID]; known {

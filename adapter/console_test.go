@@ -56,7 +56,6 @@ func TestProblems(t *testing.T) {
 		"severe ones first": {func(s *Status) { s.Nodes[0].DiskFreeBytes, s.Nodes[1].Full = 1, true }, "the disk of node 2 is full\nthe disk of node 1 is almost full"},
 		"one address": {func(s *Status) { s.Nodes[0].Kafka, s.Nodes[1].Kafka, s.Nodes[2].Kafka = "a:1", "b:1", "A:1" }, "node 1 gives Kafka clients the same address as node 3, so clients cannot reach each of them\n" +
 			"node 3 gives Kafka clients the same address as node 1, so clients cannot reach each of them"},
-		"an earlier version": {func(s *Status) { s.Nodes[1].older, s.Nodes[2].older = true, true }, "the figures and consumer groups of nodes 2 and 3 are missing here, because earlier versions do not report them"},
 		"settings": {func(s *Status) {
 			s.Differences = []SettingStatus{{"tuning.tick", []SettingValue{{"1s", []uint64{1}}, {"2s", []uint64{2, 3}}}}}
 		}, "the nodes have different values of tuning.tick"},
@@ -134,8 +133,10 @@ func TestRatesOnlyCountWhatIsKnown(t *testing.T) {
 	c, s, now := newConsole(&Node{ctx: t.Context()}), healthy(), time.Now()
 	s.Partitions = append(s.Partitions, s.Partitions[0])
 	s.Partitions[1].Partition = 1
-	rates := func(first, second int64, older bool) string {
-		s.Partitions[0].HighWatermark, s.Partitions[1].HighWatermark, s.Nodes[0].older = first, second, older
+	rates := func(first, second int64, down bool) string {
+		s.Partitions[0].HighWatermark = first
+		s.Partitions[1].HighWatermark = second
+		s.Nodes[0].Up = !down
 		now = now.Add(2 * time.Second)
 		o, err := json.Marshal(c.overview(s, nil, now))
 		if err != nil {
@@ -150,10 +151,10 @@ func TestRatesOnlyCountWhatIsKnown(t *testing.T) {
 	}
 	for _, step := range []struct {
 		first, second int64
-		older         bool
+		down          bool
 		want          string
 	}{{1000, 1000, true, "[null,null]"}, {1001, 1001, true, "[1,null]"}, {1003, -1, false, "[1,null]"}, {1005, 1003, false, "[1,0]"}, {1006, 1004, false, "[1,0]"}} {
-		if got := rates(step.first, step.second, step.older); got != step.want {
+		if got := rates(step.first, step.second, step.down); got != step.want {
 			t.Errorf("%+v: got %s", step, got)
 		}
 	}

@@ -344,15 +344,6 @@ func (s *Status) historyProblems() (all []problem) {
 	if known := s.rulesByNode(); known != "" {
 		all = append(all, problem{What: "the nodes know different versions of the state's rules: " + known, Do: "the old rules apply until all nodes run the new program", Link: "replicate/state-machines.md"})
 	}
-	var older []uint64
-	for i := range s.Nodes {
-		if s.Nodes[i].older {
-			older = append(older, s.Nodes[i].ID)
-		}
-	}
-	if len(older) > 0 {
-		all = append(all, problem{What: "the figures and consumer groups of " + nodeNames(older) + " are missing here, because earlier versions do not report them", Do: "upgrade all nodes", Link: "kafka/upgrading.md"})
-	}
 	if taken := s.recoveredPartitions(); taken != "" {
 		all = append(all, problem{What: "recovered from a single remaining copy, so records may be missing: " + taken, Link: "kafka/recovery.md#a-majority-is-lost-for-good"})
 	}

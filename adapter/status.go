@@ -87,8 +87,6 @@ type NodeStatus struct {
 	// the node started.
 	ProducedBytes uint64 `json:"producedBytes,omitempty"`
 	FetchedBytes  uint64 `json:"fetchedBytes,omitempty"`
-
-	older bool // the node runs a version that reports neither these figures nor its consumer groups
 }
 
 // ReplicaStatus is the state of a replica, as its own node reports it.
@@ -257,7 +255,6 @@ func combine(cluster uint64, nodes []engine.NodeInfo, answers map[env.NodeID]rpc
 		})
 		last := &s.Nodes[len(s.Nodes)-1]
 		last.DiskFreeBytes, last.DiskSizeBytes, last.MemoryBytes = answer.Details.GetDiskFreeBytes(), answer.Details.GetDiskSizeBytes(), answer.Details.GetMemoryBytes()
-		last.older = up && answer.Details == nil
 		last.ProducedBytes, last.FetchedBytes = answer.Details.GetProducedBytes(), answer.Details.GetFetchedBytes()
 		if answer.Clock.Known {
 			last.ClockAheadMs = new(answer.Clock.Ahead.Milliseconds())

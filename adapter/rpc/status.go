@@ -30,7 +30,7 @@ type NodeStatus struct {
 	// function Status does not set this field, but returns an error that matches ErrTLS. Its callers may
 	// store the text of that error here. All other fields are then empty.
 	TLSProblem string
-	// Details are nil if they were not asked for, or if the node's version does not know them.
+	// Details are nil if they were not asked for.
 	Details *clientpb.Details
 }
 

@@ -100,7 +100,7 @@ func (c Chosen) evident() bool {
 }
 
 // Split returns the parts of a CreateTopic or AlterTopic command that choose these settings. It
-// leaves out what older programs do not know if the rest means the same.
+// leaves out the text of a setting whose value shows what was given.
 func Split(all []Chosen) (settings []Setting, given []Given) {
 	for _, c := range all {
 		if c.Setting.Key != 0 {
