@@ -9,9 +9,7 @@ type TombstoneLimits struct {
 	// KeptFromNs is a time. If a tombstone was produced later, compaction must have kept it, unless
 	// its key has a newer record. The time includes a tolerance for wrong clocks.
 	KeptFromNs int64 `json:"keptFromNs"`
-	// GoneBelow is an offset. Compaction must have removed the tombstones below it. The oracle
-	// checks only tombstones that are alone in their batch. In a larger batch, earlier releases may have
-	// kept them.
+	// GoneBelow is an offset. Compaction must have removed the tombstones below it.
 	GoneBelow int64 `json:"goneBelow"`
 }
 
@@ -63,7 +61,7 @@ func (j *judge) compaction(p *partition) {
 		}
 		switch {
 		case !p.compactedAway(r.Offset, r.Offset+1):
-			if r.tombstone && r.older < 0 && r.Offset < limits.GoneBelow && !j.excused(oCompaction, tombstoneInBatch, len(r.by.op.Values) > 1) {
+			if r.tombstone && r.older < 0 && r.Offset < limits.GoneBelow {
 				j.object(oCompaction, r.by.op, "%v: produce %d of client %d: its record %q at offset %d deleted the key %q, and is still there although delete.retention.ms has passed and the log was compacted again",
 					p.key, r.by.op.Seq, r.by.op.Client, r.Value, r.Offset, key)
 			}

@@ -117,6 +117,10 @@ var compactionPlants = []historyPlant{
 		b.become(compacted()).at(6).Tombstones = []int{0} // the record at offset 7
 		b.h.Logs[0].Tombstones = &checker.TombstoneLimits{KeptFromNs: b.at(6).CallNs, GoneBelow: 8}
 	}},
+	{"a tombstone stays for ever in a batch with other records", checker.Compaction, func(b *book) {
+		b.become(compacted()).at(3).Tombstones = []int{0, 1} // the records at the offsets 3 and 4
+		b.h.Logs[0].Tombstones = &checker.TombstoneLimits{KeptFromNs: b.at(6).CallNs, GoneBelow: 4}
+	}},
 	{"a record is gone where nothing was compacted", checker.GaplessOffsets, func(b *book) { b.become(compacted()).h.Logs[0].CompactedTo, b.h.Logs[0].CleanTo = 5, 5 }},
 	{"an acknowledged record is gone where nothing was compacted", checker.LostWrite, func(b *book) {
 		b.become(compacted()).h.Logs[0].CompactedTo, b.h.Logs[0].CleanTo = 2, 2

@@ -29,11 +29,6 @@ var (
 		Name: "tombstone-unacknowledged", Oracles: []string{Compaction},
 		When: "a tombstone for the key was sent and not acknowledged", Until: excuse.EndOfRun,
 	})
-	tombstoneInBatch = excuse.Declare(excuse.Excuse{
-		Name: "tombstone-in-batch", Oracles: []string{Compaction},
-		When: "a tombstone that stays too long shares its batch with other records", Until: excuse.EndOfRun,
-		EngineLimit: true,
-	})
 )
 
 // The excuses of the oracles that judge events.

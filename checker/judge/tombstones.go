@@ -37,8 +37,7 @@ func (c Compactions) Tombstones(stays, wrong, late int64) *checker.TombstoneLimi
 		if !ok {
 			break
 		}
-		// The last record that a compaction covers always stays.
-		limits.GoneBelow = max(limits.GoneBelow, min(covered.Offset, c[removed].Offset-1))
+		limits.GoneBelow = max(limits.GoneBelow, min(covered.Offset, c[removed].Offset))
 	}
 	return limits
 }

@@ -12,12 +12,14 @@ func TestReportsShowWhatExcusesHide(t *testing.T) {
 		t.Errorf("the loss is %q", got)
 	}
 	r := &Report{Shares: sharesOf(Job{}, &Outcome{Excused: []excuse.Cost{
-		{Oracle: "compaction", Excuse: "tombstone-in-batch", Checks: 2}, {Oracle: "lost-write", Excuse: "records-deleted", Checks: 1},
+		{Oracle: "compaction", Excuse: "compaction-paused", Checks: 2},
+		{Oracle: "lost-write", Excuse: "records-deleted", Checks: 1},
 	}})}
-	if got := r.EngineLimits(); got != "checks were excused by tombstone-in-batch" {
+	if got := r.EngineLimits(); got != "checks were excused by compaction-paused" {
 		t.Errorf("the limits are %q", got)
 	}
-	if _, rows := r.Costliest(); rows[0][0] != "tombstone-in-batch (limit of the engine)" || rows[1][0] != "records-deleted" {
+	if _, rows := r.Costliest(); rows[0][0] != "compaction-paused (limit of the engine)" ||
+		rows[1][0] != "records-deleted" {
 		t.Errorf("the excuses are %q", rows)
 	}
 }
