@@ -18,7 +18,7 @@ func TestSweepDetectsNondeterminism(t *testing.T) {
 	dir := t.TempDir()
 	r := runProgram(t, "flawed", dir, "sweep", "--seeds", "1..6", "--scenario", "fickle", "--audit", "100%", "--keep", "2", "--report", "r.json")
 	report, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
-	if err != nil || r.code != cli.Nondeterministic {
+	if err != nil || r.code != sweep.ExitNondeterministic {
 		t.Fatalf("code %d, %v: %s%s", r.code, err, r.out, r.errors)
 	}
 	if report.Audited != 6 || report.Failed != 6 || len(report.Kinds) != 1 || report.Kinds[0].Oracle != checker.Nondeterminism {
@@ -48,7 +48,7 @@ func TestTheFirstEventThatDiffersIsShown(t *testing.T) {
 	dir := t.TempDir()
 	r := runProgram(t, "unsteady", dir, "sweep", "--seeds", "1..2", "--audit", "100%", "--report", "r.json")
 	report, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
-	if err != nil || r.code != cli.Nondeterministic || len(report.Failures) != 2 {
+	if err != nil || r.code != sweep.ExitNondeterministic || len(report.Failures) != 2 {
 		t.Fatalf("code %d, %v: %s%s", r.code, err, r.out, r.errors)
 	}
 	for _, f := range report.Failures {
@@ -58,15 +58,17 @@ func TestTheFirstEventThatDiffersIsShown(t *testing.T) {
 		}
 	}
 	trace := filepath.Join(report.Failures[0].Artefacts, "trace.bin")
-	if r = runProgram(t, "unsteady", dir, "replay", trace); r.code != cli.Nondeterministic || !strings.Contains(r.out, "\nreplayed  #") {
+	r = runProgram(t, "unsteady", dir, "replay", trace)
+	if r.code != sweep.ExitNondeterministic || !strings.Contains(r.out, "\nreplayed  #") {
 		t.Errorf("its trace replayed: code %d\n%s%s", r.code, r.out, r.errors)
 	}
 	r = runProgram(t, "unsteady", dir, "run", "--seed", "1", "--repeat", "2")
-	if r.code != cli.Nondeterministic || !strings.Contains(r.out, "FAIL seed=1 oracle=nondeterminism") {
+	if r.code != sweep.ExitNondeterministic || !strings.Contains(r.out, "FAIL seed=1 oracle=nondeterminism") {
 		t.Errorf("run twice: code %d\n%s", r.code, lastLines(r.out, 2))
 	}
 	r = runProgram(t, "unsteady", dir, "explain", "--seed", "1", "--html", "p.html")
-	if r.code != cli.Nondeterministic || !strings.HasPrefix(r.out, "The run is not deterministic") || strings.Count(r.out, "client 99: operation 0 ended") != 2 {
+	if r.code != sweep.ExitNondeterministic || !strings.HasPrefix(r.out, "The run is not deterministic") ||
+		strings.Count(r.out, "client 99: operation 0 ended") != 2 {
 		t.Errorf("explained: code %d\n%s%s", r.code, r.out, r.errors)
 	}
 	if page := string(read(t, filepath.Join(dir, "p.html"))); !strings.Contains(page, ">The run is not deterministic") || strings.Contains(page, ">passed<") {

@@ -92,7 +92,7 @@ func benchCode(c *cobra.Command, all []*explore.Measurement) int {
 		}
 	}
 	if c.Context().Err() != nil {
-		return Interrupted
+		return sweep.ExitInterrupted
 	}
 	return Passed
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 const bisectSkip = 125
@@ -51,7 +52,8 @@ func TestExitCodesForGitBisect(t *testing.T) {
 			t.Errorf("sim run --bisect %s: code %d, want %d: %s", args, r.code, want, r.errors)
 		}
 	}
-	if r := run(t, dir, "run", "--schedule", "good.json", "--oracle", checker.LostWrite); r.code != cli.BadInput || !strings.Contains(r.errors, "--oracle") {
+	if r := run(t, dir, "run", "--schedule", "good.json", "--oracle",
+		checker.LostWrite); r.code != sweep.ExitBadInput || !strings.Contains(r.errors, "--oracle") {
 		t.Errorf("--oracle without --bisect: code %d: %s", r.code, r.errors)
 	}
 }

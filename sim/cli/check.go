@@ -48,7 +48,7 @@ func newCheck() *cobra.Command {
 			a := &checked{History: args[0], Source: h.Meta.Source, Ops: len(h.Ops), Report: checker.Check(h, checker.Options{Porcupine: true})}
 			a.Passed = a.Report.Passed()
 			code := checkCode(h, a)
-			if code == NothingProven {
+			if code == sweep.ExitNothingProven {
 				a.Passed = false
 				a.Report.Violations = []checker.Violation{{Oracle: checker.NothingProven, Message: "no operation succeeded"}}
 			}
@@ -113,7 +113,7 @@ func checkCode(h *checker.History, a *checked) int {
 			return Passed
 		}
 	}
-	return NothingProven
+	return sweep.ExitNothingProven
 }
 
 func printCheck(w io.Writer, h *checker.History, a *checked) {
@@ -139,7 +139,7 @@ func printCheck(w io.Writer, h *checker.History, a *checked) {
 		t.Row(v.Oracle, said.Text(), said.CheckedText())
 	}
 	t.End()
-	if checkCode(h, a) == NothingProven {
+	if checkCode(h, a) == sweep.ExitNothingProven {
 		fmt.Fprintf(w, "NOTHING PROVEN history=%s: no operation succeeded\n", a.History)
 		return
 	}

@@ -202,10 +202,12 @@ func TestNothingProven(t *testing.T) {
 	s := healthy(5)
 	s.Workload.Clients = 0
 	write(t, dir, "s.json", s.JSON())
-	if r := run(t, dir, "run", "--schedule", "s.json", "--html", "run.html", "--history", "h.jsonl"); r.code != cli.NothingProven {
-		t.Errorf("code %d, want %d: %s", r.code, cli.NothingProven, lastLines(r.out, 2))
+	if r := run(t, dir, "run", "--schedule", "s.json", "--html", "run.html", "--history",
+		"h.jsonl"); r.code != sweep.ExitNothingProven {
+		t.Errorf("code %d, want %d: %s", r.code, sweep.ExitNothingProven, lastLines(r.out, 2))
 	}
-	if r := run(t, dir, "check", "h.jsonl", "--html", "check.html"); r.code != cli.NothingProven || strings.Contains(r.out, "PASS") {
+	if r := run(t, dir, "check", "h.jsonl", "--html", "check.html"); r.code != sweep.ExitNothingProven ||
+		strings.Contains(r.out, "PASS") {
 		t.Errorf("check: code %d: %s", r.code, r.out)
 	}
 	if page, err := os.ReadFile(filepath.Join(dir, "run.html")); err != nil || !bytes.Contains(page, []byte(">failed<")) {
@@ -239,11 +241,11 @@ func TestReplayTakesAFolder(t *testing.T) {
 			t.Fatalf("%q: code %d, want %d and %q: %s%s", args, r.code, code, want, r.out, r.errors)
 		}
 	}
-	expect(cli.BadInput, "name the folder of one failed run", "replay", "saved")
+	expect(sweep.ExitBadInput, "name the folder of one failed run", "replay", "saved")
 	write(t, folder, "schedule.json", healthy(5).JSON())
-	expect(cli.BadInput, "run --schedule saved/schedule.json", "replay", "saved")
+	expect(sweep.ExitBadInput, "run --schedule saved/schedule.json", "replay", "saved")
 	write(t, folder, "trace.bin", nil)
-	expect(cli.BadInput, "saved/trace.bin: ", "replay", "saved")
+	expect(sweep.ExitBadInput, "saved/trace.bin: ", "replay", "saved")
 	expect(cli.Passed, "PASS", "run", "--schedule", "saved/schedule.json", "--trace", "saved/trace.bin")
 	expect(cli.Passed, "all equal", "replay", "saved")
 	expect(cli.Passed, `"saved/trace.bin"`, "replay", "saved", "--json")
@@ -266,10 +268,11 @@ func TestReplay(t *testing.T) {
 	}
 	header := func(h []byte) []byte { return bytes.Replace(h, []byte(`"build":"`), []byte(`"build":"0`), 1) }
 	copyTrace(t, filepath.Join(dir, "changed.bin"), filepath.Join(dir, "other.bin"), header, func(*sim.Event) {})
-	if other := run(t, dir, "replay", "other.bin"); other.code != cli.Nondeterministic || !strings.Contains(other.out, "another build") {
+	if other := run(t, dir, "replay", "other.bin"); other.code != sweep.ExitNondeterministic ||
+		!strings.Contains(other.out, "another build") {
 		t.Errorf("another build's trace: code %d: %s", other.code, other.out)
 	}
-	if r.code != cli.Nondeterministic {
+	if r.code != sweep.ExitNondeterministic {
 		t.Fatalf("a changed trace: code %d: %s", r.code, r.out)
 	}
 	if !strings.Contains(r.out, "\nrecorded  #100 ") || !strings.Contains(r.out, "\nreplayed  #100 ") {
@@ -360,7 +363,8 @@ func TestCheck(t *testing.T) {
 		t.Errorf("check --html: code %d, a page of %d bytes", r.code, len(page))
 	}
 	for _, file := range []string{"lost.jsonl", "lost.jsonl/x.html"} {
-		if r := run(t, dir, "check", "lost.jsonl", "--html", file); r.code != cli.BadInput || !strings.Contains(r.errors, "--html: ") {
+		if r := run(t, dir, "check", "lost.jsonl", "--html", file); r.code != sweep.ExitBadInput ||
+			!strings.Contains(r.errors, "--html: ") {
 			t.Errorf("check --html %s: code %d, %s", file, r.code, r.errors)
 		}
 	}
@@ -424,7 +428,8 @@ func TestAnInterruptedSweepWithATimeLimitDoesNotPass(t *testing.T) {
 	}
 	_ = cmd.Wait() // the test checks the exit code
 	merged := run(t, dir, "merge", "r.json", "--shards", "1")
-	if code := cmd.ProcessState.ExitCode(); code != cli.Interrupted || merged.code != cli.Interrupted || !strings.Contains(merged.errors, "(interrupted)") {
+	if code := cmd.ProcessState.ExitCode(); code != sweep.ExitInterrupted || merged.code != sweep.ExitInterrupted ||
+		!strings.Contains(merged.errors, "(interrupted)") {
 		t.Errorf("the sweep ends with %d, and the merge with %d: %s", code, merged.code, merged.errors)
 	}
 }
@@ -434,7 +439,8 @@ func TestTheVerdictIsPrintedIfAReportCannotBeWritten(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "file", nil)
 	r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..2", "--junit", "file/junit.xml")
-	if r.code != cli.BadInput || !strings.Contains(r.errors, "--junit") || !strings.Contains(r.out, "\nPASS seeds=1..2 ") {
+	if r.code != sweep.ExitBadInput || !strings.Contains(r.errors, "--junit") ||
+		!strings.Contains(r.out, "\nPASS seeds=1..2 ") {
 		t.Errorf("code %d: %s\n%s", r.code, r.errors, r.out)
 	}
 }
@@ -466,8 +472,8 @@ func TestSweepStopsOnInterrupt(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait() // the test checks the exit code
-	if code := cmd.ProcessState.ExitCode(); code != cli.Interrupted {
-		t.Errorf("code %d, want %d", code, cli.Interrupted)
+	if code := cmd.ProcessState.ExitCode(); code != sweep.ExitInterrupted {
+		t.Errorf("code %d, want %d", code, sweep.ExitInterrupted)
 	}
 	last, err := sweep.ParseReport(read(t, filepath.Join(dir, "r.json")))
 	if err != nil || last.Seeds < report.Seeds || last.Complete || last.Failed != 0 {
@@ -589,7 +595,8 @@ func TestBadInput(t *testing.T) {
 	before := read(t, filepath.Join(dir, "report.json"))
 	for _, test := range tests {
 		r := run(t, dir, strings.Fields(test.args)...)
-		if r.code != cli.BadInput || r.out != "" || !strings.Contains(r.errors, test.says) || strings.Count(r.errors, "\n") != 1 {
+		if r.code != sweep.ExitBadInput || r.out != "" || !strings.Contains(r.errors, test.says) ||
+			strings.Count(r.errors, "\n") != 1 {
 			t.Errorf("sim %s: code %d, stdout %q, stderr %q; want code 2 and one line that says %q", test.args, r.code, r.out, r.errors, test.says)
 		}
 	}

@@ -96,7 +96,7 @@ func (f *crashFlags) run(c *cobra.Command, r *explore.Registry) error {
 		fmt.Fprintf(out, "%-12s %10d %8d %8d %6d %8s   %s\n", result.Workload, result.Operations, result.Points, result.Failed,
 			result.Lost, time.Duration(result.WallNs).Round(time.Second), result.About)
 		if c.Context().Err() != nil {
-			return commands.ExitWith(Interrupted)
+			return commands.ExitWith(sweep.ExitInterrupted)
 		}
 	}
 	return f.end(c, all)
@@ -119,7 +119,7 @@ func (f *crashFlags) end(c *cobra.Command, all []crashResult) error {
 	case failed > 0:
 		return commands.ExitWith(Violated)
 	case points == 0:
-		return commands.ExitWith(NothingProven)
+		return commands.ExitWith(sweep.ExitNothingProven)
 	}
 	return nil
 }

@@ -12,16 +12,13 @@ import (
 	"github.com/lockstep-log/lockstep/sim/explore"
 	"github.com/lockstep-log/lockstep/sim/programs/clusterfile"
 	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
-// Exit codes; see the package comment.
+// The exit codes of a command that has passed, and of one that has found a violation. The package comment lists all.
 const (
-	Passed           = commands.Passed
-	Violated         = commands.Violated
-	BadInput         = commands.BadInput
-	Nondeterministic = commands.Nondeterministic
-	NothingProven    = commands.NothingProven
-	Interrupted      = commands.Interrupted
+	Passed   = sweep.ExitPassed
+	Violated = sweep.ExitViolated
 )
 
 // Main runs the command line of this process and returns its exit code.

@@ -39,11 +39,12 @@ func TestMergeOfShards(t *testing.T) {
 	if err != nil || merged.Hashes != whole.Hashes || merged.Ops != whole.Ops || merged.Seeds != 12 || !merged.Complete {
 		t.Errorf("%v: merged %v %+v, in one %v %+v", err, merged.Hashes, merged.Ops, whole.Hashes, whole.Ops)
 	}
-	if r = runProgram(t, "flawed", dir, "merge", "1.json"); r.code != cli.Interrupted {
+	if r = runProgram(t, "flawed", dir, "merge", "1.json"); r.code != sweep.ExitInterrupted {
 		t.Errorf("without the shard that fails: code %d: %s", r.code, r.errors)
 	}
 	r = runProgram(t, "flawed", dir, "merge", "1.json", "whole.json")
-	if r.code != cli.BadInput || r.out != "" || strings.Count(r.errors, "\n") != 1 || !strings.Contains(r.errors, "seed 1 is in two of them") {
+	if r.code != sweep.ExitBadInput || r.out != "" || strings.Count(r.errors, "\n") != 1 ||
+		!strings.Contains(r.errors, "seed 1 is in two of them") {
 		t.Errorf("overlapping: code %d: %s%s", r.code, r.out, r.errors)
 	}
 }
@@ -54,25 +55,28 @@ func TestMergeWithoutAllShards(t *testing.T) {
 	dir := t.TempDir()
 	sweepShard := func(shard string) {
 		t.Helper()
-		if r := runProgram(t, "flawed", dir, "sweep", "--seeds", "1..12", "--shard", shard+"/4", "--report", "shard-"+shard+".json"); r.code == cli.BadInput {
+		if r := runProgram(t, "flawed", dir, "sweep", "--seeds", "1..12", "--shard", shard+"/4", "--report",
+			"shard-"+shard+".json"); r.code == sweep.ExitBadInput {
 			t.Fatalf("shard %s: %s", shard, r.errors)
 		}
 	}
 	r := runProgram(t, "flawed", dir, "merge", "shard-*.json", "--shards", "4")
-	if r.code != cli.BadInput || !strings.Contains(r.errors, "none of the 4 shards has a report") {
+	if r.code != sweep.ExitBadInput || !strings.Contains(r.errors, "none of the 4 shards has a report") {
 		t.Errorf("no reports: code %d: %s", r.code, r.errors)
 	}
 	sweepShard("1")
 	merge := []string{"merge", "shard-*.json", "--shards", "4", "-o", "merged.json", "--markdown", "merged.md"}
 	r = runProgram(t, "flawed", dir, merge...)
-	if r.code != cli.Interrupted || !strings.Contains(r.errors, "3 of 4 parts are not complete, first 1..12 shard=0/4 (3 runs are missing)") || !strings.Contains(r.out, "STOPPED") {
+	if r.code != sweep.ExitInterrupted ||
+		!strings.Contains(r.errors, "3 of 4 parts are not complete, first 1..12 shard=0/4 (3 runs are missing)") ||
+		!strings.Contains(r.out, "STOPPED") {
 		t.Errorf("one report: code %d: %s%s", r.code, r.out, r.errors)
 	}
 	if page := string(read(t, filepath.Join(dir, "merged.md"))); !strings.Contains(page, "shard=3/4 (3 runs are missing)") {
 		t.Errorf("the page does not name the missing shard:\n%s", page)
 	}
 	r = runProgram(t, "flawed", dir, "report", "merged.json")
-	if r.code != cli.Interrupted || !strings.Contains(r.out, "STOPPED") {
+	if r.code != sweep.ExitInterrupted || !strings.Contains(r.out, "STOPPED") {
 		t.Errorf("report: code %d: %s", r.code, r.out)
 	}
 	sweepShard("0") // all seeds of shard 0 fail

@@ -193,7 +193,7 @@ func huntAll(
 	for c, err := range hunt.Each(ctx, planted, dir) {
 		switch m := &planted[len(catches)]; {
 		case ctx.Err() != nil:
-			return catches, commands.ExitWith(Interrupted)
+			return catches, commands.ExitWith(sweep.ExitInterrupted)
 		case errors.Is(err, mutants.ErrMutant):
 			// This patch cannot be used, so continue with the next one.
 			c = &mutants.Catch{ID: m.ID, About: m.About, Oracle: m.Oracle, Unusable: err.Error()}

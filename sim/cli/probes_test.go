@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep-log/lockstep/sim/cli"
 	"github.com/lockstep-log/lockstep/sim/cluster/probes"
 	"github.com/lockstep-log/lockstep/sim/runs"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestSweepMustReachRequiredProbes(t *testing.T) {
@@ -17,7 +18,8 @@ func TestSweepMustReachRequiredProbes(t *testing.T) {
 	dir := t.TempDir()
 	const line = "sim: sweep: required probes never reached: election/"
 	r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..200", "--verbose")
-	if r.code != cli.NothingProven || !strings.Contains(r.errors, line) || strings.Contains(r.errors, "client/long-poll") {
+	if r.code != sweep.ExitNothingProven || !strings.Contains(r.errors, line) ||
+		strings.Contains(r.errors, "client/long-poll") {
 		t.Errorf("code %d: %s", r.code, lastLines(r.errors, 2))
 	}
 	if last := lastLines(r.out, 1)[0]; !strings.HasPrefix(last, "NOTHING PROVEN seeds=1..200 runs=200 ") {
@@ -34,7 +36,8 @@ func TestSweepMustReachRequiredProbes(t *testing.T) {
 	if r = runProgram(t, "quiet", dir, "sweep", "--seeds", "1..200", "--probes=off"); r.code != cli.Passed || strings.Contains(r.out, "Probes") || strings.Contains(r.errors, line) {
 		t.Errorf("--probes=off: code %d: %s\n%s", r.code, lastLines(r.errors, 2), lastLines(r.out, 1))
 	}
-	if r = runProgram(t, "quiet", dir, "sweep", "--seeds", "1..2", "--probes=no"); r.code != cli.BadInput || !strings.Contains(r.errors, `--probes "no": give on or off`) {
+	r = runProgram(t, "quiet", dir, "sweep", "--seeds", "1..2", "--probes=no")
+	if r.code != sweep.ExitBadInput || !strings.Contains(r.errors, `--probes "no": give on or off`) {
 		t.Errorf("--probes=no: code %d: %s", r.code, r.errors)
 	}
 }
@@ -52,7 +55,8 @@ func TestRequiredProbesOfShardsAndAllScenarios(t *testing.T) {
 		}
 	}
 	r := runProgram(t, "quiet", dir, "merge", "0.json", "1.json", "-o", "both.json")
-	if r.code != cli.NothingProven || !strings.Contains(r.errors, "sim: merge: required probes never reached: election/") {
+	if r.code != sweep.ExitNothingProven ||
+		!strings.Contains(r.errors, "sim: merge: required probes never reached: election/") {
 		t.Errorf("merged: code %d: %s", r.code, lastLines(r.errors, 2))
 	}
 	if last := lastLines(r.out, 1)[0]; !strings.HasPrefix(last, "NOTHING PROVEN seeds=1..200 runs=400 ") {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // typed runs a command in a shell, like a user who has copied it from the output of the program
@@ -79,7 +80,7 @@ func TestAScheduleWhoseFaultsAllMissProvesNothing(t *testing.T) {
 	const late = `"faults": [{"atNs": "5m", "forNs": "1s", "kind": "partition", "nodes": [1]}]`
 	write(t, dir, "s.json", []byte(strings.Replace(string(s.JSON()), `"faults": []`, late, 1)))
 	r := run(t, dir, "run", "--schedule", "s.json")
-	if r.code != cli.NothingProven || !strings.Contains(r.out, "no fault of the schedule had an effect") {
+	if r.code != sweep.ExitNothingProven || !strings.Contains(r.out, "no fault of the schedule had an effect") {
 		t.Errorf("exit %d\n%s", r.code, r.out)
 	}
 }
@@ -91,7 +92,8 @@ func TestWarningOfAnUnknownScenario(t *testing.T) {
 	s.Scenario = "mixde"
 	write(t, dir, "s.json", s.JSON())
 	r := run(t, dir, "run", "--schedule", "s.json")
-	if r.code != cli.NothingProven || !strings.HasPrefix(r.errors, `warning: s.json: there is no scenario "mixde"`) {
+	if r.code != sweep.ExitNothingProven ||
+		!strings.HasPrefix(r.errors, `warning: s.json: there is no scenario "mixde"`) {
 		t.Errorf("exit %d, %q", r.code, r.errors)
 	}
 }

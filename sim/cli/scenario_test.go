@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 	"github.com/lockstep-log/lockstep/sim/cli"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestBeyondAndDamageAreScenarios(t *testing.T) {
@@ -30,15 +31,18 @@ func TestBeyondAndDamageAreScenarios(t *testing.T) {
 			{"shrink", "--seed", "1", option, "--scenario", "even"},
 		} {
 			r := runProgram(t, "flawed", dir, command...)
-			if r.code != cli.BadInput || !strings.Contains(r.errors, option+" is --scenario "+scenario+", and --scenario ") {
+			if r.code != sweep.ExitBadInput ||
+				!strings.Contains(r.errors, option+" is --scenario "+scenario+", and --scenario ") {
 				t.Errorf("%q: code %d: %s", command, r.code, r.errors)
 			}
 		}
 	}
-	if r := runProgram(t, "flawed", dir, "run", "--seed", "1", "--beyond", "--damage"); r.code != cli.BadInput || !strings.Contains(r.errors, "leave one of the two out") {
+	if r := runProgram(t, "flawed", dir, "run", "--seed", "1", "--beyond", "--damage"); r.code != sweep.ExitBadInput ||
+		!strings.Contains(r.errors, "leave one of the two out") {
 		t.Errorf("both: code %d: %s", r.code, r.errors)
 	}
-	if r := runProgram(t, "quiet", dir, "run", "--seed", "1", "--beyond"); r.code != cli.BadInput || !strings.Contains(r.errors, `--beyond: unknown scenario "beyond"; known: mixed, still`) {
+	if r := runProgram(t, "quiet", dir, "run", "--seed", "1", "--beyond"); r.code != sweep.ExitBadInput ||
+		!strings.Contains(r.errors, `--beyond: unknown scenario "beyond"; known: mixed, still`) {
 		t.Errorf("a binary without it: code %d: %s", r.code, r.errors)
 	}
 }
@@ -51,7 +55,8 @@ func TestASweepRunsEachSeedWithSeveralScenarios(t *testing.T) {
 		t.Errorf("code %d: %s\n%s", r.code, r.errors, r.out)
 	}
 	for names, want := range map[string]string{"mixed,": "a name is missing", "mixed,other": `unknown scenario "other"`} {
-		if r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..3", "--scenario", names); r.code != cli.BadInput || !strings.Contains(r.errors, want) {
+		if r := runProgram(t, "quiet", dir, "sweep", "--seeds", "1..3", "--scenario",
+			names); r.code != sweep.ExitBadInput || !strings.Contains(r.errors, want) {
 			t.Errorf("%s: code %d: %s", names, r.code, r.errors)
 		}
 	}

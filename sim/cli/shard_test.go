@@ -26,7 +26,9 @@ func TestSweepOfAShardWithATimeLimit(t *testing.T) {
 	if last := lastLines(r.out, 1)[0]; !strings.HasPrefix(last, "PASS seeds=1..") || !strings.Contains(last, " shard=1/4 ") || !strings.Contains(r.out, "1/4: the seeds whose remainder, divided by 4, is 1") {
 		t.Errorf("last line %q in\n%s", last, r.out)
 	}
-	if r = run(t, dir, "sweep", "--seeds", "1..9", "--shard", "0/4", "--scenario", "leader-election", "--resume", "--report", "r.json"); r.code != cli.BadInput || !strings.Contains(r.errors, "shard 1/4, not of 0/4") {
+	r = run(t, dir, "sweep", "--seeds", "1..9", "--shard", "0/4", "--scenario", "leader-election", "--resume",
+		"--report", "r.json")
+	if r.code != sweep.ExitBadInput || !strings.Contains(r.errors, "shard 1/4, not of 0/4") {
 		t.Errorf("another shard's report: code %d: %s", r.code, r.errors)
 	}
 }

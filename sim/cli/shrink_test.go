@@ -93,7 +93,7 @@ func TestShrinkRefuses(t *testing.T) {
 		"shrink s.json --runs 1 --go-test s.json/x.go": "--go-test",
 	} {
 		r := run(t, dir, strings.Fields(args)...)
-		if r.code != cli.BadInput || strings.Count(r.errors, "\n") != 1 || !strings.Contains(r.errors, says) {
+		if r.code != sweep.ExitBadInput || strings.Count(r.errors, "\n") != 1 || !strings.Contains(r.errors, says) {
 			t.Errorf("sim %s: code %d, stderr %q; want code 2 and one line that says %q", args, r.code, r.errors, says)
 		}
 	}

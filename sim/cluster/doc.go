@@ -182,7 +182,7 @@
 // # Probes
 //
 // A probe counts how often a rare situation occurs. If a sweep over 200 or more seeds of scenario
-// mixed never reaches a required probe, it fails (see Probe.Required). These probes are not
+// mixed never reaches a required probe, it fails (see runs.Probe.Required). These probes are not
 // required:
 //
 //   - election/voted-after-restart is not reached in 600 seeds of scenario mixed. It needs a voter

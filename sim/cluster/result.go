@@ -77,7 +77,7 @@ func (c *Cluster) countOps() (n runs.OpCounts) {
 	return n
 }
 
-// probed returns how often each rare situation (Probe) occurred in the run. It is called at the
+// probed returns how often each rare situation (runs.Probe) occurred in the run. It is called at the
 // end.
 func (c *Cluster) probed(ops []checker.Op) map[string]uint64 {
 	if c.reader.readable && !c.OwnMachine {

@@ -70,14 +70,18 @@ func TestANewGuestIsSweptShrunkAndExplained(t *testing.T) {
 			}
 		}
 	}
-	run(commands.Passed, "sweep --scenario with-power --seeds 1..20 --workers 1 --artefacts DIR", "20 passed", "echo-kept")
-	run(commands.Violated, "sweep --scenario without-power --seeds 1..20 --workers 1 --artefacts DIR", "1 cause of", "needs power-loss", "echoed bytes")
+	run(sweep.ExitPassed, "sweep --scenario with-power --seeds 1..20 --workers 1 --artefacts DIR", "20 passed",
+		"echo-kept")
+	run(sweep.ExitViolated, "sweep --scenario without-power --seeds 1..20 --workers 1 --artefacts DIR", "1 cause of",
+		"needs power-loss", "echoed bytes")
 	failed, _ := filepath.Glob(filepath.Join(dir, "without-power-*")) // the pattern is valid
 	if len(failed) == 0 {
 		t.Fatal("the sweep has saved no failed run")
 	}
-	run(commands.Passed, "shrink DIR/"+filepath.Base(failed[0])+"/schedule.json --workers 1 -o DIR/small.json", "faults=8->1")
-	run(commands.Violated, "explain DIR/small.json --html DIR/page.html", "echo-kept", "power loss of machine-1", "machine-1 restarts")
+	run(sweep.ExitPassed, "shrink DIR/"+filepath.Base(failed[0])+"/schedule.json --workers 1 -o DIR/small.json",
+		"faults=8->1")
+	run(sweep.ExitViolated, "explain DIR/small.json --html DIR/page.html", "echo-kept", "power loss of machine-1",
+		"machine-1 restarts")
 	if page, err := os.ReadFile(filepath.Join(dir, "page.html")); err != nil || !strings.Contains(string(page), "echoed bytes") {
 		t.Errorf("the page does not show the violation: %v", err)
 	}

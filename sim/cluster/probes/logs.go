@@ -4,7 +4,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 )
 
-// The situations far-behind, commit-leap and long-suffix-truncated (see Probe) are counted only if
+// The situations far-behind, commit-leap and long-suffix-truncated (see runs.Probe) are counted only if
 // they affect at least this many entries.
 const (
 	farBehindBy  = 50

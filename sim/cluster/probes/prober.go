@@ -7,7 +7,7 @@ import (
 	"github.com/lockstep-log/lockstep/checker"
 )
 
-// Prober counts how often rare situations (see Probe) occur in a run. It observes the faults and the
+// Prober counts how often rare situations (see runs.Probe) occur in a run. It observes the faults and the
 // events that the oracles get, and does not change the run. It allocates no memory for an event, and
 // an event costs the same in a long run as in a short one.
 type Prober struct {
@@ -154,7 +154,7 @@ func (p *Prober) ReachIf(cond bool, at ID) {
 	}
 }
 
-// Reached returns how often each situation occurred, by its name (Probe.Name). It omits those that
+// Reached returns how often each situation occurred, by its name (runs.Probe.Name). It omits those that
 // did not occur.
 func (p *Prober) Reached() map[string]uint64 {
 	m := map[string]uint64{}

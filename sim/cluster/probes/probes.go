@@ -2,19 +2,16 @@ package probes
 
 import "github.com/lockstep-log/lockstep/sim/runs"
 
-// Probe is a rare situation that should occur at least once in a sweep.
-type Probe = runs.Probe
-
 // All returns all rare situations that a sweep counts, grouped by subject.
-func All() []Probe { return append([]Probe(nil), probes[:]...) }
+func All() []runs.Probe { return append([]runs.Probe(nil), probes[:]...) }
 
 // ID identifies a rare situation. It is an index into the array `probes`.
 type ID uint8
 
-// Name returns the name of the situation, as in Probe.Name.
+// Name returns the name of the situation, as in runs.Probe.Name.
 func (id ID) Name() string { return probes[id].Name }
 
-// These probes count rare situations that involve elections (see Probe).
+// These probes count rare situations that involve elections.
 const (
 	TwoCandidates ID = iota
 	SplitVote
@@ -36,7 +33,7 @@ const (
 	ShorterLog
 )
 
-// These probes count rare situations that involve replication (see Probe).
+// These probes count rare situations that involve replication.
 const (
 	SuffixTruncated ID = iota + ShorterLog + 1
 	LongSuffixTruncated
@@ -55,7 +52,7 @@ const (
 	FrameCorrupted
 )
 
-// These probes count rare situations that involve storage (see Probe).
+// These probes count rare situations that involve storage.
 const (
 	JournalRolled ID = iota + FrameCorrupted + 1
 	JournalRecycled
@@ -78,7 +75,7 @@ const (
 	StoppedItself
 )
 
-// These probes count rare situations that involve in-sync sets (see Probe).
+// These probes count rare situations that involve in-sync sets.
 const (
 	ISRShrunk ID = iota + StoppedItself + 1
 	ISRGrew
@@ -90,7 +87,7 @@ const (
 	ProduceUnacknowledged
 )
 
-// These probes count rare situations that involve clients (see Probe).
+// These probes count rare situations that involve clients.
 const (
 	HintFollowed ID = iota + ProduceUnacknowledged + 1
 	UnknownFound
@@ -105,8 +102,7 @@ const (
 	ConnectionReset
 )
 
-// These probes count rare situations that involve processes, restarts, clocks and the targets of faults
-// (see Probe).
+// These probes count rare situations that involve processes, restarts, clocks and the targets of faults.
 const (
 	AllDown ID = iota + ConnectionReset + 1
 	PowerLossOfAll
@@ -133,7 +129,7 @@ const (
 )
 
 // These probes count rare situations that involve faults of links and disks, lasting damage, and the healing
-// of nodes (see Probe).
+// of nodes.
 const (
 	RingCut ID = iota + DiedAtRecovery + 1
 	BridgeLeft
@@ -165,7 +161,7 @@ const (
 	CoreSettled
 )
 
-// These probes count rare situations that involve snapshots and replaced replicas (see Probe).
+// These probes count rare situations that involve snapshots and replaced replicas.
 const (
 	SnapshotInstalled ID = iota + CoreSettled + 1
 	SnapshotResumed
@@ -182,7 +178,7 @@ const (
 )
 
 // These probes count rare situations that involve repaired damage, full disks, journals with a size limit,
-// trimmed logs and unreplicated logs (see Probe).
+// trimmed logs and unreplicated logs.
 const (
 	SegmentRepaired ID = iota + LeaderInJoint + 1
 	IndexRebuilt
@@ -221,7 +217,7 @@ const (
 	DirectLost
 )
 
-// These probes count rare situations that involve the commands of operators (see Probe).
+// These probes count rare situations that involve the commands of operators.
 const (
 	TopicCreated ID = iota + DirectLost + 1
 	TopicGrown
@@ -240,7 +236,7 @@ const (
 )
 
 // These probes count rare situations that involve leases, leadership transfers, repeated produce requests,
-// idle groups and limits (see Probe).
+// idle groups and limits.
 const (
 	LeaseRead ID = iota + LearnerPromoted + 1
 	LeaseRevokedOnStall
@@ -254,7 +250,7 @@ const (
 	FrameRefused
 )
 
-// These probes count rare situations that involve compaction (see Probe).
+// These probes count rare situations that involve compaction.
 const (
 	LogCompacted ID = iota + FrameRefused + 1
 	CompactedUnderLoad
@@ -268,7 +264,7 @@ const (
 )
 
 // These probes count rare situations that involve groups of one or two replicas, small messages, fetched
-// snapshots and leaders that cannot send (see Probe).
+// snapshots and leaders that cannot send.
 const (
 	CommittedAlone ID = iota + StandInRead + 1
 	CommittedByTwo
@@ -284,7 +280,7 @@ const (
 	PromiseOutlived
 )
 
-// These probes count the hard states that the drills aim at (see Probe).
+// These probes count the hard states that the drills aim at.
 const (
 	JournalAtLimit ID = iota + PromiseOutlived + 1
 	RecoveredAtLimit
@@ -297,7 +293,7 @@ const (
 	probeCount
 )
 
-var probes = [probeCount]Probe{
+var probes = [probeCount]runs.Probe{
 	TwoCandidates:      {Name: "election/two-candidates", About: "two replicas were candidates in the same term", Required: true},
 	SplitVote:          {Name: "election/split-vote", About: "a term with several candidates ended without a leader", Required: true},
 	PreVoteFailed:      {Name: "election/pre-vote-failed", About: "a pre-candidate became a follower again, because it lost the pre-vote or found a leader", Required: true},

@@ -132,7 +132,7 @@ const (
 	lead = checker.Leader
 )
 
-// script tests when a situation (Probe) is counted. It has two lists of steps. In the list `reaches`,
+// script tests when a situation (runs.Probe) is counted. It has two lists of steps. In the list `reaches`,
 // the situation must be counted at the last step, and not before. In the list `misses`, the steps are
 // similar, but the situation must not be counted.
 type script struct{ reaches, misses []step }

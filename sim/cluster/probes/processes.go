@@ -170,7 +170,7 @@ func (p *Prober) Began(f *schedule.Fault, nodes []uint64, undone bool) {
 	}
 }
 
-// struckProbes maps a kind of fault to the rare situation (Probe) that it causes on any node.
+// struckProbes maps a kind of fault to the rare situation (runs.Probe) that it causes on any node.
 // leaderStruckProbes does the same for faults that only count if they strike the leader of a group.
 var (
 	struckProbes = map[string]ID{

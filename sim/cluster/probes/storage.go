@@ -10,7 +10,7 @@ import (
 )
 
 // probedStorage has what the prober knows about the disk of one machine. The prober needs it to notice
-// rare situations (see Probe).
+// rare situations (see runs.Probe).
 type probedStorage struct {
 	full    bool // the present process has found the disk full
 	damaged int  // number of damages that the present process has found and not repaired
@@ -24,7 +24,7 @@ type probedStorage struct {
 	usedAgain string // name of the newest journal file if it is certainly a recycled one, otherwise empty
 }
 
-// A journal with manyFiles files counts as the rare situation journal-of-many-files (see Probe).
+// A journal with manyFiles files counts as the rare situation journal-of-many-files (see runs.Probe).
 //
 // When a journal recycles a file for the first time, the journal may still have up to sparesReady
 // spare files that were never used. The journal uses these spare files first. Every file that the

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/sim/runs"
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 const listener = `[perl, -MIO::Socket::INET, -e, '$s = IO::Socket::INET->new(LocalPort => 80, Listen => 9); ` +
@@ -40,18 +40,18 @@ func TestARemarkNeedsTheKeyAccept(t *testing.T) {
 			line := "accept: [" + c.remark.Name + "]"
 			write(t, "c.yaml", file)
 			if c.remark.Scope == runs.OneRun {
-				sim(t, commands.NothingProven, "sim run c.yaml --seed 1 --trace t.bin", line, "NOTHING PROVEN seed=1")
-				sim(t, commands.NothingProven, "sim replay c.yaml t.bin", "all equal", line)
+				sim(t, sweep.ExitNothingProven, "sim run c.yaml --seed 1 --trace t.bin", line, "NOTHING PROVEN seed=1")
+				sim(t, sweep.ExitNothingProven, "sim replay c.yaml t.bin", "all equal", line)
 			} else {
-				sim(t, commands.Passed, "sim run c.yaml --seed 1")
+				sim(t, sweep.ExitPassed, "sim run c.yaml --seed 1")
 			}
-			const sweep = "sim sweep c.yaml --seeds 1..1 --workers 1 --report r.json"
-			sim(t, commands.NothingProven, sweep, line, "NOTHING PROVEN seeds=1..1")
+			const sweepAll = "sim sweep c.yaml --seeds 1..1 --workers 1 --report r.json"
+			sim(t, sweep.ExitNothingProven, sweepAll, line, "NOTHING PROVEN seeds=1..1")
 			write(t, "c.yaml", file+line)
-			sim(t, commands.NothingProven, "sim report r.json", line)
-			sim(t, commands.Passed, "sim merge c.yaml r.json")
-			sim(t, commands.Passed, sweep+" --resume")
-			sim(t, commands.Passed, "sim report r.json")
+			sim(t, sweep.ExitNothingProven, "sim report r.json", line)
+			sim(t, sweep.ExitPassed, "sim merge c.yaml r.json")
+			sim(t, sweep.ExitPassed, sweepAll+" --resume")
+			sim(t, sweep.ExitPassed, "sim report r.json")
 		})
 	}
 }
@@ -63,11 +63,11 @@ func TestALoadChecksRecovery(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"", "ask", commands.Passed, "PASS"},
-		{"", "while :; do ask; sleep 1; done", commands.Passed, "PASS"},
-		{"alarm 8; $SIG{ALRM} = sub { sleep 9999 };", "ask", commands.Violated, "after the faults"},
-		{"alarm 8; $SIG{ALRM} = sub { sleep 9999 };", "ask; true", commands.Violated, "gets no answer"},
-		{"alarm 8; $SIG{ALRM} = sub { sleep 9999 };", "read </dev/tcp/db/80", commands.Violated, "gets no answer"},
+		{"", "ask", sweep.ExitPassed, "PASS"},
+		{"", "while :; do ask; sleep 1; done", sweep.ExitPassed, "PASS"},
+		{"alarm 8; $SIG{ALRM} = sub { sleep 9999 };", "ask", sweep.ExitViolated, "after the faults"},
+		{"alarm 8; $SIG{ALRM} = sub { sleep 9999 };", "ask; true", sweep.ExitViolated, "gets no answer"},
+		{"alarm 8; $SIG{ALRM} = sub { sleep 9999 };", "read </dev/tcp/db/80", sweep.ExitViolated, "gets no answer"},
 	} {
 		write(t, "suite/run", "ask() { read -t 1 </dev/tcp/db/80; }; sleep 0.5\n"+c.load+"\n")
 		write(t, "c.yaml", "faults: none\nduration: 8s\nsettle: 10s\n"+

@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/internal/shorttest"
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
@@ -99,7 +98,7 @@ func TestSixBugsAreSixCauses(t *testing.T) {
 	seeds := shorttest.ChooseLong(aroundTheRarest(t, 80), "1..1500")
 	const share = " --shrink 99%" // so much that shrinking ends because it is done, however fast the machine is
 	sweepAll := "sim sweep cluster.yaml --workers 1 --keep 0 --seeds " + seeds
-	out := sim(t, commands.Violated, sweepAll+share+" --report first.json --markdown causes.md --junit causes.xml",
+	out := sim(t, sweep.ExitViolated, sweepAll+share+" --report first.json --markdown causes.md --junit causes.xml",
 		"the rarest first")
 	first, numbers := lastCauses(t)
 	if n := len(first.Causes); n > 8 || len(numbers) != len(bugs) || slices.ContainsFunc(bugs, func(bug string) bool { return numbers[bug] == nil }) {
@@ -114,16 +113,17 @@ func TestSixBugsAreSixCauses(t *testing.T) {
 	name := func(sixth string) {
 		t.Helper()
 		_ = os.Remove("cluster.known.yaml")
-		sim(t, commands.Violated, "sim report cluster.yaml first.json")
+		sim(t, sweep.ExitViolated, "sim report cluster.yaml first.json")
 		for _, bug := range bugs {
 			if bug != sixth {
-				sim(t, commands.Passed, "sim known cluster.yaml --reason planted --name "+bug+" "+strings.Join(numbers[bug], " "))
+				sim(t, sweep.ExitPassed,
+					"sim known cluster.yaml --reason planted --name "+bug+" "+strings.Join(numbers[bug], " "))
 			}
 		}
 	}
 	failsOnlyFor := func(bug, command string) {
 		t.Helper()
-		out := sim(t, commands.Violated, command)
+		out := sim(t, sweep.ExitViolated, command)
 		last, left := lastCauses(t)
 		other := func(c sweep.Cause) bool { return plantedBug(&c) != bug && !isRestOf(first, bug, &c) }
 		if len(left) == 0 || slices.ContainsFunc(last.Causes, other) {
@@ -138,14 +138,14 @@ func TestSixBugsAreSixCauses(t *testing.T) {
 	again := shorttest.ChooseLong(strings.Replace(sweepAll, seeds, aroundTheRarest(t, 15), 1), sweepAll)
 	failsOnlyFor("echo", again+" --shrink 0%")
 
-	sim(t, commands.Passed, "sim known cluster.yaml 1 --link https://example.com/1", "not true: an echo is complete")
-	sim(t, commands.Passed, again, "0 failed", "with known failures", "PASS")
+	sim(t, sweep.ExitPassed, "sim known cluster.yaml 1 --link https://example.com/1", "not true: an echo is complete")
+	sim(t, sweep.ExitPassed, again, "0 failed", "with known failures", "PASS")
 	run := fmt.Sprint("sim run cluster.yaml --seed ", first.Causes[0].Runs[0].Seed)
-	sim(t, commands.Passed, run, "with known failures: ", "an-echo-is-complete, at ")
-	sim(t, commands.Violated, run+" --known off")
+	sim(t, sweep.ExitPassed, run, "with known failures: ", "an-echo-is-complete, at ")
+	sim(t, sweep.ExitViolated, run+" --known off")
 
 	write(t, "cluster.yaml", strings.Replace(cluster, "cache=", "seventh cache=", 1))
-	out = sim(t, commands.Violated, sweepAll+" --max-failures 3")
+	out = sim(t, sweep.ExitViolated, sweepAll+" --max-failures 3")
 	if _, left := lastCauses(t); left["countCut"] == nil {
 		t.Errorf("the seventh bug is no cause:\n%s", out)
 	}
@@ -168,7 +168,7 @@ func hasCausesEverywhere(t *testing.T, r *sweep.Report, out string) {
 			!strings.Contains(page, fmt.Sprintf(`id="cause-%d"`, c.Number)) || !strings.Contains(out, promise) || !strings.Contains(out, c.Path) {
 			t.Errorf("the story of cause %d is missing somewhere:\n%s", c.Number, story)
 		}
-		sim(t, commands.Violated, "sim run cluster.yaml --schedule "+c.Path, promise)
+		sim(t, sweep.ExitViolated, "sim run cluster.yaml --schedule "+c.Path, promise)
 	}
 	rows := strings.Count(markdown, "| batch=")
 	if rows != len(r.FailedRuns) || strings.Count(page, "<td>batch=") != rows {
@@ -181,9 +181,9 @@ func TestShardsMergeTheirCauses(t *testing.T) {
 	cluster := inPlanted(t)
 	write(t, "cluster.yaml", strings.Replace(cluster, "[crash, power-loss, stop, pause, fail-sync, reset]", "[fail-sync]", 1))
 	const sweepAll = "sim sweep cluster.yaml --workers 1 --keep 0 --seeds 1..16 --resume "
-	sim(t, commands.Violated, sweepAll+"--shard 0/2 --report 0.json --artefacts zero")
-	sim(t, commands.Violated, sweepAll+"--shard 1/2 --report 1.json --artefacts one")
-	sim(t, commands.Violated, "sim merge cluster.yaml 0.json 1.json --shards 2")
+	sim(t, sweep.ExitViolated, sweepAll+"--shard 0/2 --report 0.json --artefacts zero")
+	sim(t, sweep.ExitViolated, sweepAll+"--shard 1/2 --report 1.json --artefacts one")
+	sim(t, sweep.ExitViolated, "sim merge cluster.yaml 0.json 1.json --shards 2")
 	merged, numbers := lastCauses(t)
 	if len(numbers["color"]) != 1 || len(numbers["countError"]) != 1 {
 		t.Fatalf("the causes are %v", numbers)
@@ -194,21 +194,21 @@ func TestShardsMergeTheirCauses(t *testing.T) {
 			t.Errorf("a cause has the runs of one shard only: %v", c.Runs)
 		}
 	}
-	sim(t, commands.BadInput, "sim known cluster.yaml 99 --reason x", "there is no cause")
-	sim(t, commands.BadInput, "sim known cluster.yaml 1", "needs --link or --reason")
-	sim(t, commands.Passed, "sim known cluster.yaml all --reason x")
-	sim(t, commands.Passed, "sim known cluster.yaml 1 --reason x", "already known")
-	sim(t, commands.Passed, "sim merge cluster.yaml 0.json 1.json --shards 2 -o merged.json", "16 of 16: 16 passed")
-	sim(t, commands.Violated, "sim merge 0.json 1.json")
-	sim(t, commands.Violated, "sim report merged.json --known off", fmt.Sprintf("failed=%d of 16", merged.Failed))
-	sim(t, commands.Passed, sweepAll+"--shard 0/2 --report 0.json", "8 of 8: 8 passed")
+	sim(t, sweep.ExitBadInput, "sim known cluster.yaml 99 --reason x", "there is no cause")
+	sim(t, sweep.ExitBadInput, "sim known cluster.yaml 1", "needs --link or --reason")
+	sim(t, sweep.ExitPassed, "sim known cluster.yaml all --reason x")
+	sim(t, sweep.ExitPassed, "sim known cluster.yaml 1 --reason x", "already known")
+	sim(t, sweep.ExitPassed, "sim merge cluster.yaml 0.json 1.json --shards 2 -o merged.json", "16 of 16: 16 passed")
+	sim(t, sweep.ExitViolated, "sim merge 0.json 1.json")
+	sim(t, sweep.ExitViolated, "sim report merged.json --known off", fmt.Sprintf("failed=%d of 16", merged.Failed))
+	sim(t, sweep.ExitPassed, sweepAll+"--shard 0/2 --report 0.json", "8 of 8: 8 passed")
 	if err := os.Remove("cluster.known.yaml"); err != nil {
 		t.Fatal(err)
 	}
-	sim(t, commands.Violated, "sim merge cluster.yaml merged.json", fmt.Sprintf("failed=%d of 16", merged.Failed))
+	sim(t, sweep.ExitViolated, "sim merge cluster.yaml merged.json", fmt.Sprintf("failed=%d of 16", merged.Failed))
 
 	write(t, "cluster.known.yaml", "- {name: wide, reason: x, message: {regexp: .}}\n- {name: gone, reason: x, promise: never}")
-	sim(t, commands.NothingProven, "sim merge cluster.yaml 0.json 1.json", "accept: [wide-known-failures]",
+	sim(t, sweep.ExitNothingProven, "sim merge cluster.yaml 0.json 1.json", "accept: [wide-known-failures]",
 		"causes, as in whole ", "matching no run of this sweep: gone")
 }
 
@@ -231,9 +231,10 @@ func main() {
 	const file = "servers: {db: {build: ./server}}\nfaults: none\nduration: 1s\nclients: {c: {build: ./many, args: %q}}"
 	write(t, "c.known.yaml", "- {name: usual, reason: x, promise: 'not true: promise *', message: in the usual way}")
 	write(t, "c.yaml", fmt.Sprintf(file, "again"))
-	sim(t, commands.Violated, "sim run c.yaml --seed 1", "in another way", "usual, at ")
-	sim(t, commands.Violated, "sim sweep c.yaml --seeds 1..1 --workers 1 --shrink 0% --known off --report before.json")
-	sim(t, commands.Violated, "sim report c.yaml before.json", "in another way")
+	sim(t, sweep.ExitViolated, "sim run c.yaml --seed 1", "in another way", "usual, at ")
+	sim(t, sweep.ExitViolated, "sim sweep c.yaml --seeds 1..1 --workers 1 --shrink 0% --known off --report before.json")
+	sim(t, sweep.ExitViolated, "sim report c.yaml before.json", "in another way")
 	write(t, "c.yaml", fmt.Sprintf(file, ""))
-	sim(t, commands.NothingProven, "sim sweep c.yaml --seeds 1..2 --workers 1", "2 of them with known failures", "it never holds")
+	sim(t, sweep.ExitNothingProven, "sim sweep c.yaml --seeds 1..2 --workers 1", "2 of them with known failures",
+		"it never holds")
 }

@@ -103,26 +103,31 @@ func saved(t *testing.T, path string) schedule.Schedule {
 // TestFromASweepToAnExplanation goes on with the commands that each step prints.
 func TestFromASweepToAnExplanation(t *testing.T) {
 	inCopy(t)
-	const sweep = "sim sweep forgets.yaml --seeds 1..4 --workers 1 --audit 100% "
-	sim(t, commands.Violated, sweep+"--shard 0/2 --report 0.json", "building ./counter", "0 of 1 programs came from the cache")
-	if out := sim(t, commands.Violated, sweep+"--shard 1/2 --report 1.json", "1 of 1 programs came from the cache"); strings.Contains(out, "building") {
+	const sweepAll = "sim sweep forgets.yaml --seeds 1..4 --workers 1 --audit 100% "
+	sim(t, sweep.ExitViolated, sweepAll+"--shard 0/2 --report 0.json", "building ./counter",
+		"0 of 1 programs came from the cache")
+	if out := sim(t, sweep.ExitViolated, sweepAll+"--shard 1/2 --report 1.json",
+		"1 of 1 programs came from the cache"); strings.Contains(out, "building") {
 		t.Errorf("nothing was built:\n%s", out)
 	}
-	again := printed(t, sim(t, commands.Violated, "sim merge 0.json 1.json", "4 runs repeated, 0 of them with another hash"), "run")
-	again = printed(t, sim(t, commands.Violated, again+" --trace t.bin"), "run")
-	sim(t, commands.Violated, "sim replay forgets.yaml t.bin", "all equal")
-	sim(t, commands.BadInput, "sim replay t.bin", "add their cluster file")
-	sim(t, commands.BadInput, strings.Replace(again, "forgets.yaml", "", 1), "add their cluster file")
-	shrink := printed(t, sim(t, commands.Violated, "sim explain t.bin forgets.yaml --pivot=false", "a number came twice"), "shrink")
-	sim(t, commands.Violated, printed(t, sim(t, commands.Passed, shrink+" --workers 1 --runs 12"), "run"))
+	again := printed(t, sim(t, sweep.ExitViolated, "sim merge 0.json 1.json",
+		"4 runs repeated, 0 of them with another hash"), "run")
+	again = printed(t, sim(t, sweep.ExitViolated, again+" --trace t.bin"), "run")
+	sim(t, sweep.ExitViolated, "sim replay forgets.yaml t.bin", "all equal")
+	sim(t, sweep.ExitBadInput, "sim replay t.bin", "add their cluster file")
+	sim(t, sweep.ExitBadInput, strings.Replace(again, "forgets.yaml", "", 1), "add their cluster file")
+	shrink := printed(t, sim(t, sweep.ExitViolated, "sim explain t.bin forgets.yaml --pivot=false",
+		"a number came twice"), "shrink")
+	sim(t, sweep.ExitViolated, printed(t, sim(t, sweep.ExitPassed, shrink+" --workers 1 --runs 12"), "run"))
 	if small := saved(t, "small.json"); len(small.Faults) > 2 {
 		t.Errorf("one crash is enough:\n%s", small.JSON())
 	}
 
 	write(t, "forgets.yaml", least+"    args: serve\n    count: 2\nfaults: none\nduration: 1s\nclients:\n  c: {build: ./counter, args: 'ask db-2:80'}")
-	sim(t, commands.BadInput, "sim run forgets.yaml --schedule small.json", "strikes counter, which the cluster file no longer has")
-	sim(t, commands.BadInput, again, "it is for 1 servers, but the cluster file has 2")
-	sim(t, commands.BadInput, sweep+"--shard 0/2 --report 0.json --resume", "it was made by build")
+	sim(t, sweep.ExitBadInput, "sim run forgets.yaml --schedule small.json",
+		"strikes counter, which the cluster file no longer has")
+	sim(t, sweep.ExitBadInput, again, "it is for 1 servers, but the cluster file has 2")
+	sim(t, sweep.ExitBadInput, sweepAll+"--shard 0/2 --report 0.json --resume", "it was made by build")
 }
 
 func TestShrinkingKeepsOnlyTheSettingsThatMatter(t *testing.T) {
@@ -138,15 +143,16 @@ settings: {members: [1, 3], colour: [red, blue], flags: ["", "--fail now"]}`)
 	write(t, "fails/main.go", "package main\n\nimport \"os\"\n\nfunc main() { os.Exit(len(os.Args) - 1) }\n")
 	s := schedule.Draw(1, 1, 1, time.Second, nil)
 	write(t, "s.json", string(s.JSON()))
-	sim(t, commands.Passed, "sim run c.yaml --schedule s.json", `members=1, colour=red, flags=""`)
+	sim(t, sweep.ExitPassed, "sim run c.yaml --schedule s.json", `members=1, colour=red, flags=""`)
 	s.Nodes, s.Settings = 3, map[string]string{"members": "3", "colour": "blue", "flags": "--fail now"}
 	write(t, "s.json", string(s.JSON()))
-	sim(t, commands.Violated, "sim run c.yaml --schedule s.json", "db-1, db-2, db-3")
-	sim(t, commands.Passed, "sim shrink c.yaml s.json --workers 1 -o small.json")
-	sim(t, commands.Violated, "sim explain c.yaml small.json --pivot=false", `settings: members=1, colour=red, flags="--fail now"`)
+	sim(t, sweep.ExitViolated, "sim run c.yaml --schedule s.json", "db-1, db-2, db-3")
+	sim(t, sweep.ExitPassed, "sim shrink c.yaml s.json --workers 1 -o small.json")
+	sim(t, sweep.ExitViolated, "sim explain c.yaml small.json --pivot=false",
+		`settings: members=1, colour=red, flags="--fail now"`)
 	s.Settings["size"] = "1"
 	write(t, "s.json", string(s.JSON()))
-	sim(t, commands.BadInput, "sim run c.yaml --schedule s.json", `the cluster file has no setting "size"`)
+	sim(t, sweep.ExitBadInput, "sim run c.yaml --schedule s.json", `the cluster file has no setting "size"`)
 }
 
 // TestAScheduleLosesTheFieldsOfTheEngine begins with a schedule in the form that older versions wrote.
@@ -167,9 +173,10 @@ func TestAScheduleLosesTheFieldsOfTheEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	sim(t, commands.Violated, "sim run forgets.yaml --schedule old.json --json --schedule-out new.json", old.Hash.String())
-	sim(t, commands.Violated, "sim run forgets.yaml --schedule new.json --json", old.Hash.String())
-	sim(t, commands.Passed, "sim shrink forgets.yaml old.json --workers 1 --runs 20 -o small.json")
+	sim(t, sweep.ExitViolated, "sim run forgets.yaml --schedule old.json --json --schedule-out new.json",
+		old.Hash.String())
+	sim(t, sweep.ExitViolated, "sim run forgets.yaml --schedule new.json --json", old.Hash.String())
+	sim(t, sweep.ExitPassed, "sim shrink forgets.yaml old.json --workers 1 --runs 20 -o small.json")
 	for _, name := range []string{"new.json", "small.json"} {
 		got := saved(t, name)
 		if got.MinISR != 0 || got.Engine.SegmentBytes != 0 || got.Workload.ValueBytes != 0 {
@@ -183,7 +190,7 @@ func TestARaceShrinksToItsPlace(t *testing.T) {
 	s := schedule.Draw(1, 1, 1, 2*time.Second, nil)
 	s.Scenario, s.HealNs = schedule.WholeScenario, int64(time.Minute)
 	write(t, "calm.json", string(s.JSON()))
-	sim(t, commands.Passed, "sim run forgets.yaml --schedule calm.json")
+	sim(t, sweep.ExitPassed, "sim run forgets.yaml --schedule calm.json")
 	s.Faults = []schedule.Fault{{Kind: schedule.SlowPlaces, Role: schedule.RoleAll, ForNs: s.DurationNs, SlowPPM: 1_000_000, LatencyNs: int64(30 * time.Millisecond)}}
 	r, release, err := Open(t.Context(), "forgets.yaml", io.Discard)
 	if err != nil {
@@ -200,7 +207,7 @@ func TestARaceShrinksToItsPlace(t *testing.T) {
 		}
 	}
 	write(t, "slow.json", string(s.JSON()))
-	sim(t, commands.Passed, "sim shrink forgets.yaml slow.json --workers 1 --runs 60 -o small.json")
+	sim(t, sweep.ExitPassed, "sim shrink forgets.yaml slow.json --workers 1 --runs 60 -o small.json")
 	source, err := os.ReadFile("counter/main.go")
 	if err != nil {
 		t.Fatal(err)
@@ -222,10 +229,11 @@ clients:
 	s := schedule.Draw(1, 1, 1, 10*time.Second, nil)
 	s.Faults = []schedule.Fault{{Kind: schedule.Upgrade, Nodes: []uint64{1}, AtNs: int64(5 * time.Second), Version: "new"}}
 	write(t, "s.json", string(s.JSON()))
-	sim(t, commands.Passed, "sim run c.yaml --schedule s.json --verbose", "version none says hello db in 10.0.0.1", "version 2 says")
+	sim(t, sweep.ExitPassed, "sim run c.yaml --schedule s.json --verbose", "version none says hello db in 10.0.0.1",
+		"version 2 says")
 	s.Faults[0].Version = "newer"
 	write(t, "s.json", string(s.JSON()))
-	sim(t, commands.BadInput, "sim run c.yaml --schedule s.json", `no version "newer"`)
+	sim(t, sweep.ExitBadInput, "sim run c.yaml --schedule s.json", `no version "newer"`)
 }
 
 func TestBuildsShareTheCacheAndLeaveRunningClustersAlone(t *testing.T) {
@@ -271,16 +279,17 @@ func TestWhatCannotBeBuilt(t *testing.T) {
 		"./library": "is not a main package", "./broken": "undefined: missing", "example.com/other": "add a version",
 	} {
 		write(t, "c.yaml", strings.Replace(least, "./counter", build, 1))
-		sim(t, commands.BadInput, "sim run c.yaml --seed 1", "c.yaml:3: ", want)
+		sim(t, sweep.ExitBadInput, "sim run c.yaml --seed 1", "c.yaml:3: ", want)
 	}
-	sim(t, commands.BadInput, "sim run missing.yml --seed 1", "no such file")
-	sim(t, commands.BadInput, "sim run a.yaml b.yaml --seed 1", "takes one cluster file")
+	sim(t, sweep.ExitBadInput, "sim run missing.yml --seed 1", "no such file")
+	sim(t, sweep.ExitBadInput, "sim run a.yaml b.yaml --seed 1", "takes one cluster file")
 }
 
 func TestTheOraclesOfWholeProgramsAreKnown(t *testing.T) {
 	inCopy(t)
-	sim(t, commands.Passed, "sim list forgets.yaml", "\n  exit ", "\n  always ", "\n  convergence ", "\n  linearizability ", "\n  transactions ", "\n  delivery ")
-	sim(t, commands.BadInput, "sim explain forgets.yaml --seed 1 --oracle exits", "unknown oracle")
+	sim(t, sweep.ExitPassed, "sim list forgets.yaml", "\n  exit ", "\n  always ", "\n  convergence ",
+		"\n  linearizability ", "\n  transactions ", "\n  delivery ")
+	sim(t, sweep.ExitBadInput, "sim explain forgets.yaml --seed 1 --oracle exits", "unknown oracle")
 }
 
 func TestLongStacksAreCutUnlessAllIsWanted(t *testing.T) {
@@ -288,10 +297,11 @@ func TestLongStacksAreCutUnlessAllIsWanted(t *testing.T) {
 	write(t, "waits/main.go", "package main\n\nimport \"time\"\n\nfunc main() { time.Sleep(time.Hour) }\n")
 	write(t, "c.yaml", least+"    args: serve\nclients:\n  c: {build: ./waits, count: 40}\nfaults: none\nduration: 1s\nsettle: 1s")
 	for line, flag := range map[string]string{"sim run c.yaml --seed 1": "--verbose", "sim explain c.yaml --seed 1 --pivot=false": "--all"} {
-		if out := sim(t, commands.Violated, line, "goroutines of c-1:", "more lines; "+flag); strings.Contains(out, "goroutines of c-40:") {
+		if out := sim(t, sweep.ExitViolated, line, "goroutines of c-1:", "more lines; "+flag); strings.Contains(out,
+			"goroutines of c-40:") {
 			t.Errorf("%s prints all stacks", line)
 		}
-		sim(t, commands.Violated, line+" "+flag, "goroutines of c-40:")
+		sim(t, sweep.ExitViolated, line+" "+flag, "goroutines of c-40:")
 	}
 }
 
@@ -324,7 +334,7 @@ func main() {
 	time.Sleep(time.Hour)
 }`)
 	write(t, "once.yaml", "servers:\n  db: {build: ./once, count: 2}\nfaults: none\nduration: 2s\n")
-	out := sim(t, commands.NothingProven, "sim sweep once.yaml --seeds 3..4 --workers 1",
+	out := sim(t, sweep.ExitNothingProven, "sim sweep once.yaml --seeds 3..4 --workers 1",
 		"in 2 of 2 runs, first with seed 3   db# exits with code #: not ready at #\n")
 	if strings.Contains(out, "Probes") {
 		t.Errorf("the exits are listed as probes, too:\n%s", out)
@@ -336,7 +346,8 @@ func TestCommandsPrintWarnings(t *testing.T) {
 	write(t, "c.yaml", least+"    files: {/etc/db.conf: ./db.conf}")
 	var out, errs strings.Builder
 	code := tool().Run(t.Context(), []string{"list", "c.yaml"}, strings.NewReader(""), &out, &errs)
-	if code != commands.Passed || !strings.Contains(errs.String(), "c.yaml:4: warning: ") || strings.Contains(out.String(), "warning") {
+	if code != sweep.ExitPassed || !strings.Contains(errs.String(), "c.yaml:4: warning: ") ||
+		strings.Contains(out.String(), "warning") {
 		t.Errorf("exit code %d\n%s\n%s", code, &out, &errs)
 	}
 }

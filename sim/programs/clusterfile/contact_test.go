@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestASweepInWhichNoClientReachesAServerProvesNothing(t *testing.T) {
 	inCopy(t)
 	const (
-		file    = "faults: none\nduration: 1s\nservers: {db: {build: ./talk, count: 2, args: '%s'}}\n"
-		clients = "clients: {c: {build: ./talk, count: 2, args: '%s'}}\n"
-		sweep   = "sim sweep c.yaml --workers 1 --audit 0% --seeds "
-		reason  = "no client reached a server"
+		file     = "faults: none\nduration: 1s\nservers: {db: {build: ./talk, count: 2, args: '%s'}}\n"
+		clients  = "clients: {c: {build: ./talk, count: 2, args: '%s'}}\n"
+		sweepAll = "sim sweep c.yaml --workers 1 --audit 0% --seeds "
+		reason   = "no client reached a server"
 	)
 	for _, c := range []struct {
 		servers, clients string
@@ -34,19 +34,19 @@ func TestASweepInWhichNoClientReachesAServerProvesNothing(t *testing.T) {
 		t.Log(c)
 		write(t, "c.yaml", fmt.Sprintf(file+clients, c.servers, c.clients))
 		if c.reached {
-			sim(t, commands.Passed, sweep+"1..1", "PASS")
+			sim(t, sweep.ExitPassed, sweepAll+"1..1", "PASS")
 		} else {
-			sim(t, commands.NothingProven, sweep+"1..1 --probes off", "NOTHING PROVEN", reason)
+			sim(t, sweep.ExitNothingProven, sweepAll+"1..1 --probes off", "NOTHING PROVEN", reason)
 		}
 	}
 
-	sim(t, commands.NothingProven, sweep+"1..2 --shard 0/2 --report 0.json", reason)
-	sim(t, commands.NothingProven, sweep+"1..2 --shard 1/2 --report 1.json", reason)
-	sim(t, commands.NothingProven, sweep+"1..2 --shard 1/2 --report 1.json --resume", reason)
-	sim(t, commands.NothingProven, "sim merge 0.json 1.json", "NOTHING PROVEN", reason)
+	sim(t, sweep.ExitNothingProven, sweepAll+"1..2 --shard 0/2 --report 0.json", reason)
+	sim(t, sweep.ExitNothingProven, sweepAll+"1..2 --shard 1/2 --report 1.json", reason)
+	sim(t, sweep.ExitNothingProven, sweepAll+"1..2 --shard 1/2 --report 1.json --resume", reason)
+	sim(t, sweep.ExitNothingProven, "sim merge 0.json 1.json", "NOTHING PROVEN", reason)
 
 	write(t, "c.yaml", fmt.Sprintf(file+clients, "accept=tcp", "dial=tcp:${host}")+"settings: {host: [db-1, nobody]}")
-	sim(t, commands.Passed, sweep+"1..8", "PASS")
+	sim(t, sweep.ExitPassed, sweepAll+"1..8", "PASS")
 	write(t, "c.yaml", fmt.Sprintf(file, ""))
-	sim(t, commands.Passed, sweep+"1..1", "PASS")
+	sim(t, sweep.ExitPassed, sweepAll+"1..1", "PASS")
 }

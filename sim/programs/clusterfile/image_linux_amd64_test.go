@@ -22,7 +22,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
 	_ "github.com/lockstep-log/lockstep/sim/programs/image/sources"
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // entryPoint does what those of official images do.
@@ -110,7 +110,7 @@ func TestAnImageRunsAsInAContainer(t *testing.T) {
   number: {image: ./db.tar, user: "5:6", run: id}
   again: {image: ./db.tar, run: 'cd /etc/db; rm -r samples; mkdir samples; mv /data /moved; echo [$(ls -A samples)] $(ls -d /.[a-z]* /data /moved/a 2>&-)'}
 `)
-	sim(t, commands.Passed, "sim run c.yaml --seed 1 --verbose",
+	sim(t, sweep.ExitPassed, "sim run c.yaml --seed 1 --verbose",
 		"usual image own as db in /data",
 		"args: uid=70(db) gid=71(db) groups=71(db),72(keys) new 1 key old 1 given db 700 db 644 root 751", "all is hidden",
 		"run: root /root old 1 conf first samples",
@@ -124,13 +124,15 @@ func TestPrepareKeepsRemovalsAndDependsOnTheImage(t *testing.T) {
 	write(t, "c.yaml", idleServer+"clients: {c: {image: db.tar, prepare: mv /etc/db/first /kept, run: 'echo $(cat /kept) $(ls /etc/db)'}}\n")
 	for _, version := range []string{"1", "2"} {
 		saveImage(t, version)
-		sim(t, commands.Passed, "sim run c.yaml --seed 1 --verbose", "unpacking", "preparing c", "c: old "+version+" conf samples")
-		if out := sim(t, commands.Passed, "sim run c.yaml --seed 1"); strings.Contains(out, "preparing") || strings.Contains(out, "unpacking") {
+		sim(t, sweep.ExitPassed, "sim run c.yaml --seed 1 --verbose", "unpacking", "preparing c",
+			"c: old "+version+" conf samples")
+		if out := sim(t, sweep.ExitPassed, "sim run c.yaml --seed 1"); strings.Contains(out, "preparing") ||
+			strings.Contains(out, "unpacking") {
 			t.Errorf("the cache is not used:\n%s", out)
 		}
-		sim(t, commands.Passed, "sim run c.yaml --seed 1 --schedule-out "+version+".json")
+		sim(t, sweep.ExitPassed, "sim run c.yaml --seed 1 --schedule-out "+version+".json")
 	}
-	sim(t, commands.Passed, "sim run c.yaml --schedule 1.json", otherPrograms, "image of c")
+	sim(t, sweep.ExitPassed, "sim run c.yaml --schedule 1.json", otherPrograms, "image of c")
 }
 
 // TestAPowerLossUndoesARenameAsAWhole has a server that moves a file of its image to and fro, and never syncs that.
@@ -147,7 +149,7 @@ servers:
       [ "$(cat first second 2>&-)" = "old 1" ] || kill -ABRT $$
       while echo > /tmp/f; do sync /tmp/f; mv first second || mv second first; sleep 0.3; done
 `)
-	sim(t, commands.Passed, "sim sweep c.yaml --seeds 1..8 --workers 1", "lostEntries")
+	sim(t, sweep.ExitPassed, "sim sweep c.yaml --seeds 1..8 --workers 1", "lostEntries")
 }
 
 func TestAnImageGetsItsStopSignalAndIsUpgraded(t *testing.T) {
@@ -165,7 +167,7 @@ servers:
     versions: {old: {image: old.tar}, new: {image: db.tar}}
 `)
 	for seed := range 10 { // not each has an upgrade
-		out := sim(t, commands.Passed, fmt.Sprint("sim run c.yaml --verbose --seed ", seed+1), "old 1")
+		out := sim(t, sweep.ExitPassed, fmt.Sprint("sim run c.yaml --verbose --seed ", seed+1), "old 1")
 		if strings.Contains(out, "interrupted") && strings.Contains(out, "old 2") {
 			return
 		}
@@ -188,7 +190,7 @@ func TestMistakesWithImagesAreNamed(t *testing.T) {
 		"image: ./root/file, run: program": "no archive of docker save",
 	} {
 		write(t, "c.yaml", "servers: {db: {"+keys+"}}\n")
-		sim(t, commands.BadInput, "sim run c.yaml --seed 1", want)
+		sim(t, sweep.ExitBadInput, "sim run c.yaml --seed 1", want)
 	}
 }
 
@@ -196,5 +198,5 @@ func TestAutoWaitsForThePortsOfTheImage(t *testing.T) {
 	inCopy(t)
 	saveImage(t, "1")
 	write(t, "c.yaml", "faults: none\nduration: 1s\nservers: {db: {image: db.tar, run: sleep 999, ports: auto}}\nclients: {c: {run: exit 3}}\n")
-	sim(t, commands.Violated, "sim run c.yaml --seed 1 --verbose", "has waited 30s for it to listen")
+	sim(t, sweep.ExitViolated, "sim run c.yaml --seed 1 --verbose", "has waited 30s for it to listen")
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/sim/schedule"
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func content(t *testing.T, path string) string {
@@ -35,8 +35,8 @@ func TestInspect(t *testing.T) {
 	inCopy(t)
 	const inspect = "sim inspect inspect/cluster.yaml --seed 1 "
 	hash := regexp.MustCompile(`hash=\w+`)
-	plain := hash.FindString(sim(t, commands.Passed, "sim run inspect/cluster.yaml --seed 1", "hash="))
-	sim(t, commands.Passed, inspect+"--at 2.5s", plain)
+	plain := hash.FindString(sim(t, sweep.ExitPassed, "sim run inspect/cluster.yaml --seed 1", "hash="))
+	sim(t, sweep.ExitPassed, inspect+"--at 2.5s", plain)
 	for path, want := range map[string]string{
 		"server/files/var/lib/count": "\x02", // it was stored through a mapping, and never synced
 		"server/files/tmp/link":      "symbolic link to /var/lib/count",
@@ -48,7 +48,7 @@ func TestInspect(t *testing.T) {
 			t.Errorf("%s has %q, want %q", path, got, want)
 		}
 	}
-	sim(t, commands.Passed, inspect+"--at 4.5s", "client  does not run", plain)
+	sim(t, sweep.ExitPassed, inspect+"--at 4.5s", "client  does not run", plain)
 	if _, err := os.Stat("out/inspect/client/goroutines.txt"); err == nil {
 		t.Error("the goroutines of the earlier stop have remained")
 	}
@@ -67,16 +67,16 @@ func TestInspect(t *testing.T) {
 		t.Errorf("the printed processes are %q, want server and client, and %s:\n%s", programs, plain, &out)
 	}
 
-	sim(t, commands.BadInput, inspect+"--at 1h", "give an earlier time")
-	sim(t, commands.BadInput, inspect, "such as --at")
-	sim(t, commands.BadInput, inspect+"--at 1s --out inspect", "choose another folder")
-	sim(t, commands.BadInput, "sim inspect --seed 1 --at 1s", "needs a cluster file")
+	sim(t, sweep.ExitBadInput, inspect+"--at 1h", "give an earlier time")
+	sim(t, sweep.ExitBadInput, inspect, "such as --at")
+	sim(t, sweep.ExitBadInput, inspect+"--at 1s --out inspect", "choose another folder")
+	sim(t, sweep.ExitBadInput, "sim inspect --seed 1 --at 1s", "needs a cluster file")
 
 	// A stop may fall into any step of a fault.
 	write(t, "inspect/faults.yaml", strings.Replace(content(t, "inspect/cluster.yaml"), "none", "[crash, power-loss]", 1))
-	plain = hash.FindString(sim(t, commands.Passed, "sim run inspect/faults.yaml --seed 2", "hash="))
+	plain = hash.FindString(sim(t, sweep.ExitPassed, "sim run inspect/faults.yaml --seed 2", "hash="))
 	for _, at := range []string{"0s", "3ms", "2s"} {
-		sim(t, commands.Passed, "sim inspect inspect/faults.yaml --seed 2 --at "+at, plain)
+		sim(t, sweep.ExitPassed, "sim inspect inspect/faults.yaml --seed 2 --at "+at, plain)
 	}
 }
 
@@ -88,7 +88,8 @@ func TestOnlyTheFailingRunIsShown(t *testing.T) {
 	s.Nodes, s.Replication, s.MinISR = 1, 1, 1
 	s.Faults = []schedule.Fault{{Kind: schedule.Crash, Nodes: []uint64{1}, AtNs: 1e9, ForNs: 1e8}}
 	write(t, "crash.json", string(s.JSON()))
-	out := sim(t, commands.Violated, "sim inspect inspect/once.yaml --schedule crash.json --at 1s --cover cover.out", "file exists")
+	out := sim(t, sweep.ExitViolated, "sim inspect inspect/once.yaml --schedule crash.json --at 1s --cover cover.out",
+		"file exists")
 	if n := strings.Count(out, "The run has stopped"); n != 1 {
 		t.Errorf("the command has stopped %d times:\n%s", n, out)
 	}
@@ -104,7 +105,8 @@ func TestOnlyTheFailingRunIsShown(t *testing.T) {
 // TestCover has a server that is only ever killed and a client that exits by itself, in two workers.
 func TestCover(t *testing.T) {
 	inCopy(t)
-	sim(t, commands.Passed, "sim sweep inspect/cluster.yaml --seeds 1..4 --workers 2 --audit 100% --cover cover.out", "go tool cover")
+	sim(t, sweep.ExitPassed, "sim sweep inspect/cluster.yaml --seeds 1..4 --workers 2 --audit 100% --cover cover.out",
+		"go tool cover")
 	out, err := goCommand(t.Context(), ".", alone, "tool", "cover", "-func", "cover.out")
 	if err != nil {
 		t.Fatal(err)
@@ -114,5 +116,5 @@ func TestCover(t *testing.T) {
 			t.Errorf("no %s in\n%s", want, out)
 		}
 	}
-	sim(t, commands.BadInput, "sim sweep --seeds 1..4 --cover cover.out", "needs a cluster file")
+	sim(t, sweep.ExitBadInput, "sim sweep --seeds 1..4 --cover cover.out", "needs a cluster file")
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 func TestAServerThatIsNotRestartedFailsTheRun(t *testing.T) {
@@ -14,7 +14,7 @@ func TestAServerThatIsNotRestartedFailsTheRun(t *testing.T) {
 	const server = "faults: none\nservers:\n  db:\n    run: sleep 1; echo no peer; exit 3\n    restart: "
 	for _, rest := range []string{"no", "no\n    ready: 'false'", "no\n    ports: [80]", "no\n    once: true"} {
 		write(t, "c.yaml", server+rest)
-		sim(t, commands.Violated, "sim run c.yaml --seed 1",
+		sim(t, sweep.ExitViolated, "sim run c.yaml --seed 1",
 			"db stays down (restart: no): it exits with code 3: no peer")
 	}
 	write(t, "c.yaml", server+"on-failure:x")

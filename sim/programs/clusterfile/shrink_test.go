@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/sim/schedule"
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // slides writes the cluster file for a bug of testdata/slides, and a schedule with a power loss and a needless partition.
@@ -29,7 +29,7 @@ func slides(t *testing.T, bug, keys string, settings map[string]string) {
 // shrunk shrinks that schedule, and returns the only fault that is left.
 func shrunk(t *testing.T, flags string, want ...string) schedule.Fault {
 	t.Helper()
-	sim(t, commands.Passed, "sim shrink c.yaml big.json --workers 1 -o small.json "+flags, want...)
+	sim(t, sweep.ExitPassed, "sim shrink c.yaml big.json --workers 1 -o small.json "+flags, want...)
 	b, err := os.ReadFile("small.json")
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func shrunk(t *testing.T, flags string, want ...string) schedule.Fault {
 // begins checks the first lines that a command prints, after those about its builds.
 func begins(t *testing.T, line, want string) {
 	t.Helper()
-	if text := sim(t, commands.Violated, line); !regexp.MustCompile(`^(sim: .*\n)*` + want).MatchString(text) {
+	if text := sim(t, sweep.ExitViolated, line); !regexp.MustCompile(`^(sim: .*\n)*` + want).MatchString(text) {
 		t.Errorf("%s does not begin with\n%s\n%s", line, want, text)
 	}
 }
@@ -81,14 +81,14 @@ func TestShrinkingKeepsTheBug(t *testing.T) {
 		big.Faults[0].Kind = schedule.Pause // the partition has no effect, so it would go without a search
 		big.Faults[0].ForNs = int64(time.Millisecond)
 		write(t, "big.json", string(big.JSON()))
-		sim(t, commands.Passed, "sim shrink c.yaml big.json --workers 1 -o small.json --runs 1", "\n  injected  pause")
+		sim(t, sweep.ExitPassed, "sim shrink c.yaml big.json --workers 1 -o small.json --runs 1", "\n  injected  pause")
 	})
 	t.Run("the whole stack stays", func(t *testing.T) {
 		slides(t, "stacks", "", nil)
 		if f := shrunk(t, ""); f.AtNs < old {
 			t.Errorf("got %+v", f)
 		}
-		sim(t, commands.Violated, explain, "main.openOld")
+		sim(t, sweep.ExitViolated, explain, "main.openOld")
 	})
 	t.Run("no fault moves into the warmup", func(t *testing.T) {
 		slides(t, "restart", "warmup: 2500ms", nil)
@@ -116,7 +116,7 @@ func TestShrinkingKeepsTheBug(t *testing.T) {
 		shrunk(t, "--runs 8 --message restart")
 		begins(t, explain, `db has crashed: panic: cannot restart\n  needs `)
 		begins(t, explain+" --message header", `db has crashed: panic: the header is missing\n  injected `)
-		sim(t, commands.BadInput, "sim shrink c.yaml big.json --message nonsense", "the header is missing")
+		sim(t, sweep.ExitBadInput, "sim shrink c.yaml big.json --message nonsense", "the header is missing")
 	})
 	t.Run("settings", func(t *testing.T) {
 		slides(t, "${bug}", "    env: {SIZE: '${size}'}\nsettings: {bug: [none, restart], size: [1, 2]}", map[string]string{"bug": "restart", "size": "2"})

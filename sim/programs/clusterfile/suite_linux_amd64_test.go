@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
+	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
 // suitePrelude lets a script act as a test runner. The variable t has the seconds since its first start. The faults
@@ -49,47 +49,54 @@ func TestThePhasesOfASuite(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{tests, "pass a", commands.Passed, "PASS"},
-		{tests, "fail a", commands.BadInput, `c fails the test "t.py::a" without faults`},
-		{tests, leaves, commands.BadInput, "not twice in a row"},
-		{tests + ", reset: rm -f /left", leaves, commands.Passed, "PASS"},
-		{tests + ", reset: exit 3", "pass a", commands.BadInput, "cannot reset its data"},
-		{tests, "echo 2 skipped in 0.01s", commands.BadInput, "runs no test"},
-		{tests, `printf 'ok  \tshop\t(cached)\n'`, commands.BadInput, "-count=1"},
-		{tests, "sleep 9999", commands.BadInput, "does not end without faults"},
-		{tests + ", always: b", "pass a", commands.BadInput, `no test "b" has passed`},
+		{tests, "pass a", sweep.ExitPassed, "PASS"},
+		{tests, "fail a", sweep.ExitBadInput, `c fails the test "t.py::a" without faults`},
+		{tests, leaves, sweep.ExitBadInput, "not twice in a row"},
+		{tests + ", reset: rm -f /left", leaves, sweep.ExitPassed, "PASS"},
+		{tests + ", reset: exit 3", "pass a", sweep.ExitBadInput, "cannot reset its data"},
+		{tests, "echo 2 skipped in 0.01s", sweep.ExitBadInput, "runs no test"},
+		{tests, `printf 'ok  \tshop\t(cached)\n'`, sweep.ExitBadInput, "-count=1"},
+		{tests, "sleep 9999", sweep.ExitBadInput, "does not end without faults"},
+		{tests + ", always: b", "pass a", sweep.ExitBadInput, `no test "b" has passed`},
 
-		{tests + ", always: a", "pass a; ((t != 2)) || fail b", commands.Passed, `1 time   c fails the test "t.py::b"`},
-		{tests + ", always: [a]", "pass a; ((t != 2)) || fail a", commands.Violated, `"t.py::a" during the faults`},
-		{tests + ", always: a", "((t != 2)) || sleep 9999 || exit; junit", commands.Violated, "does not end during the faults"},
-		{tests + ", always: a", "((t != 2)) && junit", commands.Violated, "exits with code 1 during the faults"},
-		{tests, "junit; ((t < 2)) || { echo '<testsuite><testcase/></testsuite>' > /r.xml; sleep 9999; }", commands.Violated, `does not finish the test "a"`},
-		{tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", commands.Violated, "These have not passed: a."},
-		{tests, "echo Error: no; for i in {1..20}; do echo 'at f (a.js:1:1)'; done; false", commands.BadInput, "without faults: Error: no"},
-		{tests, `((t < 2)) && echo '# pass 1' || echo '# skipped 1'`, commands.Violated, "runs no test"},
-		{tests + ", always: a", "((t != 2)) || { echo -n t.py::b; sleep 9999; exit; }; junit", commands.Passed, `does not finish the test "t.py::b"`},
-		{tests + ", always: '*'", "((t != 2))", commands.Violated, "exits with code 1 during the faults"},
-		{tests, "((t != 2)) || { sleep 3; fail a; }", commands.Passed, "PASS"},
-		{tests, "((t != 2)) || { trap '' INT; sleep 9999; }", commands.Passed, "c does not end"},
-		{tests, "((t != 2)) || junit '<failure/>'", commands.Passed, `1 time   c fails the test "a"`},
+		{tests + ", always: a", "pass a; ((t != 2)) || fail b", sweep.ExitPassed,
+			`1 time   c fails the test "t.py::b"`},
+		{tests + ", always: [a]", "pass a; ((t != 2)) || fail a", sweep.ExitViolated, `"t.py::a" during the faults`},
+		{tests + ", always: a", "((t != 2)) || sleep 9999 || exit; junit", sweep.ExitViolated,
+			"does not end during the faults"},
+		{tests + ", always: a", "((t != 2)) && junit", sweep.ExitViolated, "exits with code 1 during the faults"},
+		{tests, "junit; ((t < 2)) || { echo '<testsuite><testcase/></testsuite>' > /r.xml; sleep 9999; }",
+			sweep.ExitViolated, `does not finish the test "a"`},
+		{tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", sweep.ExitViolated,
+			"These have not passed: a."},
+		{tests, "echo Error: no; for i in {1..20}; do echo 'at f (a.js:1:1)'; done; false", sweep.ExitBadInput,
+			"without faults: Error: no"},
+		{tests, `((t < 2)) && echo '# pass 1' || echo '# skipped 1'`, sweep.ExitViolated, "runs no test"},
+		{tests + ", always: a", "((t != 2)) || { echo -n t.py::b; sleep 9999; exit; }; junit", sweep.ExitPassed,
+			`does not finish the test "t.py::b"`},
+		{tests + ", always: '*'", "((t != 2))", sweep.ExitViolated, "exits with code 1 during the faults"},
+		{tests, "((t != 2)) || { sleep 3; fail a; }", sweep.ExitPassed, "PASS"},
+		{tests, "((t != 2)) || { trap '' INT; sleep 9999; }", sweep.ExitPassed, "c does not end"},
+		{tests, "((t != 2)) || junit '<failure/>'", sweep.ExitPassed, `1 time   c fails the test "a"`},
 
-		{tests, "((t < 2 || t > 21)) || fail a", commands.Passed, "PASS"},
-		{tests, "((t < 2 || t > 25)) || fail a", commands.Violated, `"t.py::a" after the faults`},
-		{tests, "((t < 2)) || sleep $((40 - t))", commands.Violated, "passes too late"},
-		{tests, "((t < 4)) || rm /turn || { : > /turn; fail a; }", commands.Violated, `"t.py::a" after the faults`},
-		{tests, "sleep 100", commands.NothingProven, "raise duration"},
-		{tests, "((t < 2)) || { echo -n t.py::a; sleep 9999; }", commands.Violated, `does not finish the test "t.py::a"`},
-		{tests, "junit; ((t < 2)) || junit '<skipped/>'", commands.Violated, `skips the test "a"`},
-		{tests, "((t > 1)) || junit", commands.Violated, "runs fewer tests"},
+		{tests, "((t < 2 || t > 21)) || fail a", sweep.ExitPassed, "PASS"},
+		{tests, "((t < 2 || t > 25)) || fail a", sweep.ExitViolated, `"t.py::a" after the faults`},
+		{tests, "((t < 2)) || sleep $((40 - t))", sweep.ExitViolated, "passes too late"},
+		{tests, "((t < 4)) || rm /turn || { : > /turn; fail a; }", sweep.ExitViolated, `"t.py::a" after the faults`},
+		{tests, "sleep 100", sweep.ExitNothingProven, "raise duration"},
+		{tests, "((t < 2)) || { echo -n t.py::a; sleep 9999; }", sweep.ExitViolated,
+			`does not finish the test "t.py::a"`},
+		{tests, "junit; ((t < 2)) || junit '<skipped/>'", sweep.ExitViolated, `skips the test "a"`},
+		{tests, "((t > 1)) || junit", sweep.ExitViolated, "runs fewer tests"},
 
-		{load, "((t != 2))", commands.NothingProven, "c exits with code #"},
-		{load, "((t < 2))", commands.Violated, "c exits with code 1 after the faults"},
-		{load, "exit 7", commands.BadInput, "The load must work without faults"},
+		{load, "((t != 2))", sweep.ExitNothingProven, "c exits with code #"},
+		{load, "((t < 2))", sweep.ExitViolated, "c exits with code 1 after the faults"},
+		{load, "exit 7", sweep.ExitBadInput, "The load must work without faults"},
 
-		{tests + ", " + load, "", commands.BadInput, "cannot have load"},
-		{load + ", always: a", "", commands.BadInput, "only concern a client with tests"},
-		{"tests: entrypoint", "", commands.BadInput, "add the image"},
-		{"tests: true", "", commands.BadInput, "needs a command"},
+		{tests + ", " + load, "", sweep.ExitBadInput, "cannot have load"},
+		{load + ", always: a", "", sweep.ExitBadInput, "only concern a client with tests"},
+		{"tests: entrypoint", "", sweep.ExitBadInput, "add the image"},
+		{"tests: true", "", sweep.ExitBadInput, "needs a command"},
 	} {
 		t.Run(c.script, func(t *testing.T) {
 			writeSuite(t, c.keys, c.script)
@@ -101,7 +108,7 @@ func TestThePhasesOfASuite(t *testing.T) {
 func TestALoadThatReachesNoServerProvesNothing(t *testing.T) {
 	inCopyWithPerl(t)
 	writeSuite(t, "tests: bash /suite/run}\n  idle: {load: sleep 1", "pass a")
-	sim(t, commands.NothingProven, "sim sweep c.yaml --seeds 1..1 --workers 1", `"idle reaches a server"`)
+	sim(t, sweep.ExitNothingProven, "sim sweep c.yaml --seeds 1..1 --workers 1", `"idle reaches a server"`)
 }
 
 func TestAKnownTestHidesNoOther(t *testing.T) {
@@ -115,11 +122,11 @@ func TestAKnownTestHidesNoOther(t *testing.T) {
 				writeSuite(t, key+": bash /suite/run", script+"; exit 1")
 			}
 			failing("fail test_1")
-			sim(t, commands.Violated, "sim sweep c.yaml --seeds 1..1 --workers 1 --shrink 0%")
-			sim(t, commands.Passed, "sim known c.yaml 1 --reason impatient")
-			sim(t, commands.Passed, "sim run c.yaml --seed 1", "with known failures")
+			sim(t, sweep.ExitViolated, "sim sweep c.yaml --seeds 1..1 --workers 1 --shrink 0%")
+			sim(t, sweep.ExitPassed, "sim known c.yaml 1 --reason impatient")
+			sim(t, sweep.ExitPassed, "sim run c.yaml --seed 1", "with known failures")
 			failing("fail test_1; fail test_2")
-			sim(t, commands.Violated, "sim run c.yaml --seed 1", `fails the test "t.py::test_2"`)
+			sim(t, sweep.ExitViolated, "sim run c.yaml --seed 1", `fails the test "t.py::test_2"`)
 		})
 	}
 }
@@ -149,8 +156,8 @@ func TestRealRunners(t *testing.T) {
 		file := fmt.Sprintf("servers: {db: {run: sleep 999}}\nfaults: none\nclients:\n"+
 			"  c: {tests: %s, workdir: /suites, mount: {/suites: %q, /shop.test: %q, /node_modules: %q}}\n", command, suites, binary, modules)
 		write(t, "c.yaml", file)
-		sim(t, commands.BadInput, "sim run c.yaml --seed 1", `c fails the test "`+name+`" without faults`, "twice")
+		sim(t, sweep.ExitBadInput, "sim run c.yaml --seed 1", `c fails the test "`+name+`" without faults`, "twice")
 		write(t, "c.yaml", strings.Replace(file, "tests:", "run:", 1))
-		sim(t, commands.Violated, "sim run c.yaml --seed 1", `c fails the test "`+name+`"`)
+		sim(t, sweep.ExitViolated, "sim run c.yaml --seed 1", `c fails the test "`+name+`"`)
 	}
 }

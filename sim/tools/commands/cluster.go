@@ -59,9 +59,9 @@ func (t *Tool) withCluster(c *cobra.Command) *cobra.Command {
 		c.SetContext(ctx)
 		switch {
 		case err != nil && interrupted:
-			return nil, ExitWith(Interrupted)
+			return nil, ExitWith(sweep.ExitInterrupted)
 		case err != nil:
-			code := BadInput
+			code := sweep.ExitBadInput
 			if bisect, _ := c.Flags().GetBool("bisect"); bisect { // false if the command lacks the flag
 				code = bisectSkip
 			}

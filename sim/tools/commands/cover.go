@@ -42,18 +42,18 @@ func (o *cover) declare(c *cobra.Command, r *sweep.Registry) {
 			return BadInputf("--cover needs a cluster file, as in: sim sweep cluster.yaml --seeds 1..100 --cover cover.out")
 		}
 		err := run(c, args)
-		code := Passed
+		code := sweep.ExitPassed
 		if e, coded := errors.AsType[*exit](err); coded {
 			code = e.code
 		}
-		if code == BadInput {
+		if code == sweep.ExitBadInput {
 			return err
 		}
 		if err := sweep.WriteFile(o.path, o.profile); err != nil {
 			return BadInputf("--cover: %w", err)
 		}
 		fmt.Fprintf(c.ErrOrStderr(), "sim: to see what was executed: go tool cover -html %s\n", quote(o.path))
-		if slices.Contains([]int{Violated, Nondeterministic}, code) {
+		if slices.Contains([]int{sweep.ExitViolated, sweep.ExitNondeterministic}, code) {
 			fmt.Fprintf(c.ErrOrStderr(), "sim: with --cover, %s has other runs; add --cover FILE to each command that repeats one\n", r.File)
 		}
 		return err

@@ -82,7 +82,7 @@ func (f *explainFlags) run(c *cobra.Command, r *sweep.Registry, args []string) e
 		if err := sweep.Text(c.OutOrStdout(), s, out, true); err != nil {
 			return err
 		}
-		return ExitWith(Violated)
+		return ExitWith(sweep.ExitViolated)
 	}
 	v, others, found := f.choose(told)
 	if !found {
@@ -99,7 +99,7 @@ func (f *explainFlags) run(c *cobra.Command, r *sweep.Registry, args []string) e
 		x.Pivot = r.Pivot(c.Context(), s, told, v)
 	}
 	if c.Context().Err() != nil {
-		return ExitWith(Interrupted)
+		return ExitWith(sweep.ExitInterrupted)
 	}
 	var text strings.Builder
 	_ = x.Write(&text) // writing to memory cannot fail
@@ -109,7 +109,7 @@ func (f *explainFlags) run(c *cobra.Command, r *sweep.Registry, args []string) e
 	if err := f.pictures.write(told, text.String()); err != nil || out.Passed {
 		return err
 	}
-	return ExitWith(Violated)
+	return ExitWith(sweep.ExitViolated)
 }
 
 // watchTwice makes a run and repeats it. The text `differs` is the first difference between the two. It is
@@ -147,7 +147,7 @@ func (f *explainFlags) unsteady(c *cobra.Command, r *sweep.Registry, told *story
 	if err := f.pictures.write(told, text); err != nil {
 		return err
 	}
-	return ExitWith(Nondeterministic)
+	return ExitWith(sweep.ExitNondeterministic)
 }
 
 // nothing prints why there is nothing to explain. Either the run has no violation, or the oracle
@@ -163,7 +163,7 @@ func (f *explainFlags) nothing(c *cobra.Command, told *story.Story, out *sweep.O
 	if err := f.pictures.write(told, ""); err != nil || out.Passed {
 		return err
 	}
-	return ExitWith(Violated)
+	return ExitWith(sweep.ExitViolated)
 }
 
 // choose returns the violation to explain, and the number of further violations. It considers the

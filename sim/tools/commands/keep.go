@@ -92,7 +92,7 @@ func (f *keepFlags) run(c *cobra.Command, r *sweep.Registry, args []string) erro
 	}
 	useful, err := f.keep(c, verify, s, choose)
 	if err == nil && !useful {
-		return ExitWith(NothingProven)
+		return ExitWith(sweep.ExitNothingProven)
 	}
 	return err
 }
@@ -106,7 +106,7 @@ func (f *keepFlags) keepCauses(c *cobra.Command, verify *sweep.Verify, args []st
 	if len(causes) > 1 && f.out != "" {
 		return BadInputf("--out %s: a file holds only one cause", f.out)
 	}
-	code := Passed
+	code := sweep.ExitPassed
 	for _, cause := range causes {
 		s, err := r.Schedule(cause.Smallest)
 		if err != nil {
@@ -123,7 +123,7 @@ func (f *keepFlags) keepCauses(c *cobra.Command, verify *sweep.Verify, args []st
 			return err
 		}
 		if !useful {
-			code = NothingProven
+			code = sweep.ExitNothingProven
 		}
 	}
 	return ExitWith(code)
@@ -163,13 +163,13 @@ func (f *keepFlags) keepUnmeasured(c *cobra.Command, r *sweep.Registry, s *sched
 	path := f.freePath(r, &s.Failure)
 	if _, err := os.Lstat(path); err == nil {
 		fmt.Fprintf(c.OutOrStdout(), "STOPPED: %s is as it was\n", path)
-		return ExitWith(Interrupted)
+		return ExitWith(sweep.ExitInterrupted)
 	}
 	if err := sweep.WriteBytes(path, s.JSON()); err != nil {
 		return BadInputf("keep: %w", err)
 	}
 	fmt.Fprintf(c.OutOrStdout(), "STOPPED: %s has the failure, but not its rate. To finish, before the fix: %s %s\n", path, command(r, "keep"), quote(path))
-	return ExitWith(Interrupted)
+	return ExitWith(sweep.ExitInterrupted)
 }
 
 // measure adds the rate of its failure to a shrunk schedule.
@@ -180,7 +180,7 @@ func measure(c *cobra.Command, verify *sweep.Verify, found *sweep.Shrunk) (err e
 	found.Schedule, err = verify.Measure(c.Context(), found.Schedule)
 	switch {
 	case c.Context().Err() != nil:
-		return ExitWith(Interrupted)
+		return ExitWith(sweep.ExitInterrupted)
 	case err != nil:
 		return BadInputf("%s: %w", c.Name(), err)
 	}

@@ -21,17 +21,8 @@ import (
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
-// Exit codes; see the comment of package sim/cli.
-const (
-	Passed           = sweep.ExitPassed
-	Violated         = sweep.ExitViolated
-	BadInput         = 2
-	Nondeterministic = sweep.ExitNondeterministic
-	NothingProven    = sweep.ExitNothingProven
-	Interrupted      = sweep.ExitInterrupted
-
-	bisectSkip = 125
-)
+// bisectSkip is the exit code that makes git bisect skip a commit.
+const bisectSkip = 125
 
 // exit is an error that carries an exit code. If it has no cause, no error message is printed,
 // because the command has already printed its result.
@@ -50,17 +41,17 @@ func (e *exit) Error() string {
 func (e *exit) Unwrap() error { return e.cause }
 
 // ExitWith returns the error that ends a command with this exit code and without a
-// message. It is nil for Passed.
+// message. It is nil for sweep.ExitPassed.
 func ExitWith(code int) error {
-	if code == Passed {
+	if code == sweep.ExitPassed {
 		return nil
 	}
 	return &exit{code: code}
 }
 
-// BadInputf returns an error that ends the command with the exit code BadInput.
+// BadInputf returns an error that ends the command with the exit code sweep.ExitBadInput.
 func BadInputf(format string, args ...any) error {
-	return &exit{BadInput, fmt.Errorf(format, args...)}
+	return &exit{sweep.ExitBadInput, fmt.Errorf(format, args...)}
 }
 
 // Interruptible cancels the command's context on the first SIGINT or SIGTERM, so that the command
@@ -101,12 +92,12 @@ func (t *Tool) Run(ctx context.Context, args []string, in io.Reader, out, errs i
 	root.SetErr(errs)
 	err := root.ExecuteContext(ctx)
 	if err == nil {
-		return Passed
+		return sweep.ExitPassed
 	}
 	e, coded := errors.AsType[*exit](err)
 	if !coded {
 		// Cobra has returned the error because a flag or a command is unknown.
-		e = &exit{BadInput, err}
+		e = &exit{sweep.ExitBadInput, err}
 	}
 	if e.cause != nil {
 		fmt.Fprintf(errs, "sim: %v\n", e.cause)

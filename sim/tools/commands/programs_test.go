@@ -85,7 +85,7 @@ func ofPrograms(t *testing.T, stuck bool, args ...string) string {
 	}
 	var out, errs strings.Builder
 	code := commands.Run(t.Context(), r, args, strings.NewReader(""), &out, &errs)
-	if code != commands.Violated || errs.Len() > 0 {
+	if code != sweep.ExitViolated || errs.Len() > 0 {
 		t.Fatalf("exit code %d\n%s%s", code, out.String(), errs.String())
 	}
 	return out.String()

@@ -114,13 +114,13 @@ func isFolder(path string) bool {
 func replayCode(a *replayed) int {
 	switch {
 	case a.Divergence != nil:
-		return Nondeterministic
+		return sweep.ExitNondeterministic
 	case a.Outcome.Oracle() == checker.NothingProven:
-		return NothingProven
+		return sweep.ExitNothingProven
 	case !a.Outcome.Passed:
-		return Violated
+		return sweep.ExitViolated
 	default:
-		return Passed
+		return sweep.ExitPassed
 	}
 }
 

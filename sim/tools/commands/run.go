@@ -65,7 +65,8 @@ func newRun(r *sweep.Registry) *cobra.Command {
 // skip changes the exit code if the run does not show whether the commit is good or bad. git bisect
 // then skips the commit. Without --bisect the method returns err unchanged.
 func (f *runFlags) skip(err error) error {
-	if e, ok := errors.AsType[*exit](err); ok && f.bisect && e.code >= BadInput && e.code != Interrupted {
+	if e, ok := errors.AsType[*exit](err); ok && f.bisect && e.code >= sweep.ExitBadInput &&
+		e.code != sweep.ExitInterrupted {
 		e.code = bisectSkip
 	}
 	return err
@@ -131,7 +132,7 @@ func (f *runFlags) run(c *cobra.Command, r *sweep.Registry) error {
 		for _, missed := range out.Missed {
 			fmt.Fprintf(c.ErrOrStderr(), "warning: %s: %s\n", f.schedule, missed)
 		}
-		if s.Failure.Recorded() && (code == Passed || code == NothingProven) {
+		if s.Failure.Recorded() && (code == sweep.ExitPassed || code == sweep.ExitNothingProven) {
 			fmt.Fprintf(c.ErrOrStderr(), "One run does not show that the bug is gone. This does: %s %s\n", command(r, "verify"), quote(f.schedule))
 		}
 	}
@@ -162,7 +163,7 @@ func (f *runFlags) draw(told *story.Story, out *sweep.Outcome, code int) error {
 		return nil
 	}
 	text := ""
-	if code == Nondeterministic || code == NothingProven {
+	if code == sweep.ExitNondeterministic || code == sweep.ExitNothingProven {
 		v := out.Violations[0]
 		told.Violations = append([]checker.Violation{{Oracle: v.Oracle, Message: v.Message}}, told.Violations...)
 		text = fmt.Sprintf("%s (%s)", v.Message, v.Oracle)
@@ -234,29 +235,29 @@ func (f *runFlags) judge(r *sweep.Registry, s schedule.Schedule, out *sweep.Outc
 		}
 		if again.Hash != out.Hash {
 			addViolation(out, checker.Nondeterminism, fmt.Sprintf("the hash was %v in run 1 and %v in run %d", out.Hash, again.Hash, i+1))
-			return Nondeterministic, nil
+			return sweep.ExitNondeterministic, nil
 		}
 		if how := out.Unlike(again); how != "" {
 			addViolation(out, checker.Nondeterminism, how)
-			return Nondeterministic, nil
+			return sweep.ExitNondeterministic, nil
 		}
 	}
 	switch {
 	case !out.Passed && f.oracle != "" && !out.Found(f.oracle):
 		return bisectSkip, nil
 	case !out.Passed:
-		return Violated, nil
+		return sweep.ExitViolated, nil
 	case out.MissedStep(&s) != "":
 		addViolation(out, checker.NothingProven, out.MissedStep(&s))
-		return NothingProven, nil
+		return sweep.ExitNothingProven, nil
 	case out.Ops.OK == 0 && out.Unrecoverable == "":
 		addViolation(out, checker.NothingProven, "no operation succeeded")
-		return NothingProven, nil
+		return sweep.ExitNothingProven, nil
 	case f.untested(r, &s, out) != "":
 		addViolation(out, checker.NothingProven, f.untested(r, &s, out))
-		return NothingProven, nil
+		return sweep.ExitNothingProven, nil
 	default:
-		return Passed, nil
+		return sweep.ExitPassed, nil
 	}
 }
 

@@ -101,7 +101,7 @@ func (f *shrinkFlags) run(c *cobra.Command, r *sweep.Registry, args []string) er
 		return err
 	}
 	if found.Ended == sweep.EndedInterrupted {
-		return ExitWith(Interrupted)
+		return ExitWith(sweep.ExitInterrupted)
 	}
 	return nil
 }
@@ -126,13 +126,13 @@ func (f *shrinkFlags) search(c *cobra.Command, r *sweep.Registry, s schedule.Sch
 	shown.End()
 	switch {
 	case err != nil && c.Context().Err() != nil:
-		return nil, ExitWith(Interrupted)
+		return nil, ExitWith(sweep.ExitInterrupted)
 	case errors.Is(err, sweep.ErrPasses) && c.Name() == "keep":
 		return nil, BadInputf("keep: seed %d of %s: %w; a failure can only be kept while the programs have the bug", s.Seed, s.Scenario, err)
 	case errors.Is(err, sweep.ErrPasses):
 		return nil, BadInputf("shrink: seed %d of %s: %w, so there is nothing to shrink", s.Seed, s.Scenario, err)
 	case errors.Is(err, sweep.ErrVaries):
-		return nil, &exit{Nondeterministic, fmt.Errorf("%s: %w", c.Name(), err)}
+		return nil, &exit{sweep.ExitNondeterministic, fmt.Errorf("%s: %w", c.Name(), err)}
 	case err != nil:
 		return nil, BadInputf("%s: %w", c.Name(), err)
 	}

@@ -70,7 +70,7 @@ func (c Call) Simulate(r *Tool) {
 	case len(args) == 0:
 		runUsual(t, r)
 	default:
-		if code := r.Command(t.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != commands.Passed {
+		if code := r.Command(t.Context(), args, os.Stdin, os.Stdout, os.Stderr); code != sweep.ExitPassed {
 			t.Fatalf("%s exited with code %d", strings.Join(args, " "), code)
 		}
 	}
@@ -136,7 +136,8 @@ func explain(t *testing.T, r *Tool, s schedule.Schedule, out *sweep.Outcome) str
 		}
 		return text.String()
 	}
-	if r.Command(context.WithoutCancel(t.Context()), []string{"explain", "--seed", fmt.Sprint(s.Seed)}, strings.NewReader(""), &text, &errs) != commands.Violated {
+	if r.Command(context.WithoutCancel(t.Context()), []string{"explain", "--seed", fmt.Sprint(s.Seed)},
+		strings.NewReader(""), &text, &errs) != sweep.ExitViolated {
 		return fmt.Sprintf("%s\nIt does not always fail in the same way.\n%s%s", out.Violations[0].Message, text.String(), errs.String())
 	}
 	return text.String() + errs.String()

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/checker"
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
@@ -20,7 +19,7 @@ func sweepSeeds(t *testing.T, r *Tool, seeds string) {
 	t.Helper()
 	dir, report := outputs(t)
 	code := r.Command(t.Context(), []string{"sweep", "--seeds", seeds, "--artefacts", dir, "--report", report}, os.Stdin, os.Stdout, os.Stderr)
-	if code == commands.Passed {
+	if code == sweep.ExitPassed {
 		return
 	}
 	t.Errorf("the sweep exited with code %d", code)
@@ -122,12 +121,13 @@ func smallest(t *testing.T, r *Tool, dir string, f *sweep.Failure) string {
 	}
 	if Unshrunk {
 		args = append([]string{"explain", "--pivot=false"}, options...)
-	} else if r.Command(t.Context(), append([]string{"shrink", "--time", limit, "-o", file}, options...), strings.NewReader(""), &text, &errs) != commands.Passed {
+	} else if r.Command(t.Context(), append([]string{"shrink", "--time", limit, "-o", file}, options...),
+		strings.NewReader(""), &text, &errs) != sweep.ExitPassed {
 		args = append([]string{"explain"}, options...)
 	}
 	text.Reset()
 	errs.Reset()
-	if r.Command(t.Context(), args, strings.NewReader(""), &text, &errs) != commands.Violated {
+	if r.Command(t.Context(), args, strings.NewReader(""), &text, &errs) != sweep.ExitViolated {
 		return fmt.Sprintf("%s fails, but not always in the same way: %s\n%s%s", seed, f.Message, text.String(), errs.String())
 	}
 	return fmt.Sprintf("%s fails:\n%s%s", seed, text.String(), errs.String())

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/lockstep-log/lockstep/sim/schedule"
-	"github.com/lockstep-log/lockstep/sim/tools/commands"
 	"github.com/lockstep-log/lockstep/sim/tools/sweep"
 )
 
@@ -59,7 +58,8 @@ func verify(t *testing.T, r *Tool, path string) {
 	t.Helper()
 	dir, _ := outputs(t)
 	var text strings.Builder
-	if r.Command(t.Context(), []string{"verify", "--artefacts", dir, "--", path}, strings.NewReader(""), &text, &text) == commands.Passed {
+	if r.Command(t.Context(), []string{"verify", "--artefacts", dir, "--", path}, strings.NewReader(""), &text,
+		&text) == sweep.ExitPassed {
 		t.Log(&text)
 	} else {
 		t.Error(&text)

@@ -2,10 +2,11 @@ package sweep
 
 import "strings"
 
-// The exit codes that a sweep can end with.
+// The exit codes of sweeps and of all other commands; see the comment of package sim/cli.
 const (
 	ExitPassed           = 0
 	ExitViolated         = 1
+	ExitBadInput         = 2
 	ExitNondeterministic = 3
 	ExitNothingProven    = 4
 	ExitInterrupted      = 130
