@@ -108,7 +108,7 @@ func (c *Jobs) tombstoneTask(g *view.Group, limit time.Duration) excuse.Task {
 // keptTombstone returns the index of the oldest compaction that has a tombstone before its end.
 func (c *Jobs) keptTombstone(g *view.Group) (index int, found bool) {
 	for i, end := range c.Logs.groups.of(g).compactionEnds {
-		if c.Schedule.Engine.DeleteRetentionNs > 0 && c.model(g).KeptTombstone(end.Offset) {
+		if c.Schedule.Engine.DeleteRetentionNs > 0 && c.model(g).Tombstone(end.Offset) {
 			return i, true
 		}
 	}

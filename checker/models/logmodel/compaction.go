@@ -156,15 +156,6 @@ func (p *Partition) Tombstone(below int64) bool {
 	return false
 }
 
-// KeptTombstone reports whether a compaction up to an offset has left a tombstone that has to go in time. Its last
-// record counts only at the end of the log, because elsewhere a leader may follow the rule of earlier releases.
-func (p *Partition) KeptTombstone(end int64) bool {
-	if end < p.end {
-		end--
-	}
-	return p.Tombstone(end)
-}
-
 // Leaves compares the batches that a compaction has written with the records that it must leave. The
 // batches begin at the offset `from`. It returns the first difference, or "".
 func (p *Partition) Leaves(from int64, batches []byte) string {
