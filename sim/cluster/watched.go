@@ -23,9 +23,6 @@ type watchedNode struct {
 
 func (p *process) watched() watchedNode { return watchedNode{p.node, p} }
 
-// WhyNoCoordinator gives no reason. Simulated clients do not read it, and its wording would change the runs of seeds.
-func (watchedNode) WhyNoCoordinator(string, bool) string { return "" }
-
 // Produce passes the request to the node, and reports the answer to the oracles and the prober.
 func (n watchedNode) Produce(r engine.ProduceRequest, done func(engine.ProduceResponse)) {
 	c := n.p.c
