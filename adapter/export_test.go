@@ -1,6 +1,18 @@
 package adapter
 
-import "time"
+import (
+	"context"
+	"time"
+)
+
+// SeesNoUsers asks the controller for the users, and reports whether the node has seen the cluster without any.
+func (n *Node) SeesNoUsers(ctx context.Context) bool {
+	_, err := n.askForUsers(ctx)
+	return err == nil && n.withoutUsers.Load() != nil
+}
+
+// CreateFirstUser does what a node with security.firstPassword does at its start.
+func (n *Node) CreateFirstUser(password string) { n.createFirstUser(password) }
 
 // SetStuckAfter sets how long a record may wait before the console calls its consumer stuck.
 func (n *Node) SetStuckAfter(d time.Duration) {

@@ -3,7 +3,6 @@ package adapter_test
 import (
 	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/lockstep-log/lockstep/adapter"
@@ -13,36 +12,23 @@ import (
 	"github.com/lockstep-log/lockstep/internal/shorttest"
 )
 
-// TestFirstUser lets a super user with a certificate add a user between two attempts of the first node to create
-// the configured one. The first attempt fails, because the last node has not started yet.
+// TestFirstUser lets a super user with a certificate add a user after the first node has seen the cluster without
+// users, and before it has created the configured one.
 func TestFirstUser(t *testing.T) {
 	shorttest.Skip(t)
 	t.Parallel()
 	all := secured(t, 3)
 	_, client := certified(t, all)
+	passwordFile := all[0].Security.FirstPassword
 	for i := range all {
+		all[i].Security.FirstPassword = "" // the test chooses the moment
 		all[i].TLS.Clients, all[i].TLS.Peers = "accept", "accept"
 		all[i].Security.SuperUsers = []string{"admin", "CN=client"}
 	}
-	all[1].Security.FirstPassword, all[2].Security.FirstPassword = "", ""
 	formatAll(t, all)
 	var log syncBuffer
-	failed, goOn := make(chan struct{}), make(chan struct{})
-	hold := sync.OnceFunc(func() {
-		close(failed)
-		select {
-		case <-goOn:
-		case <-t.Context().Done():
-		}
-	})
-	options := &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
-		if a.Value.String() == "the first user could not be created yet" {
-			hold()
-		}
-		return a
-	}}
 	begin := func(i int) *adapter.Node {
-		n, err := adapter.Start(all[i], slog.New(slog.NewTextHandler(&log, options)))
+		n, err := adapter.Start(all[i], slog.New(slog.NewTextHandler(&log, nil)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,7 +37,10 @@ func TestFirstUser(t *testing.T) {
 	}
 	first := begin(0)
 	begin(1)
-	<-failed
+	begin(2)
+	if !livetest.Eventually(func() bool { return first.SeesNoUsers(t.Context()) }) {
+		t.Fatal("the node does not learn that the cluster has no users")
+	}
 	ctx := withTLS(t, client)
 	admin, err := adapter.NewAdmin(ctx, []string{all[0].Nodes[1].Address})
 	if err != nil {
@@ -62,14 +51,14 @@ func TestFirstUser(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	begin(2)
 	do(adapter.NewPassword("other", "another password"))
-	close(goOn)
+	go first.CreateFirstUser(adminPassword) // it ends with the node
 	loggedIn(t, all)
 
 	// A restart does not bring back a user who was removed.
 	do(metadata.AlterUser{Name: "admin", Remove: access.Mechanisms()})
 	first.Kill()
+	all[0].Security.FirstPassword = passwordFile
 	begin(0)
 	if !livetest.Eventually(func() bool { return strings.Contains(log.String(), "security.firstPassword has no effect") }) {
 		t.Errorf("the node does not say that it leaves the users alone:\n%s", &log)
