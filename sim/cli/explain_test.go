@@ -61,6 +61,19 @@ func TestExplainNamesThePointOfNoReturn(t *testing.T) {
 	}
 }
 
+// TestExplainPrintsTheStoryFirst checks that the point of no return follows the story, and that a search which was cut
+// short says so.
+func TestExplainPrintsTheStoryFirst(t *testing.T) {
+	shorttest.Skip(t)
+	t.Parallel()
+	r := run(t, t.TempDir(), "explain", "--seed", "1", "--scenario", staleRead, "--pivot-runs", "4")
+	told, search, _ := strings.Cut(r.out, "Point of no return: between ")
+	if !strings.Contains(told, "Replicas of log/0") || !strings.Contains(search, "The search stopped after 4 runs") ||
+		!strings.Contains(search, "--pivot-runs 40") {
+		t.Errorf("exit %d, %s%s", r.code, r.out, r.errors)
+	}
+}
+
 func TestExplainOfARunThatPasses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

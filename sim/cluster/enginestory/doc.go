@@ -7,6 +7,8 @@
 //   - frame.go describes the messages in a frame between nodes. describe.go and describe_client.go describe events.
 //   - cause.go: which events led to an event.
 //   - subject.go, culprit.go, slice.go: what a violation is about, and the few events that explain it.
+//   - outage.go: since when a group has had no leader or no progress. outage_rounds.go finds its rounds of elections,
+//     outage_answers.go says what each answer waited for, and outage_text.go prints them.
 //   - text.go, named.go, requests.go: the text of sim explain.
 //   - history.go: the story of a recorded history, for example of a live cluster.
 package enginestory

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/lockstep-log/lockstep/engine/wire"
+	"github.com/lockstep-log/lockstep/sim/tools/story"
 )
 
 // shownMessages is the maximum number of messages that are described for one frame.
@@ -36,6 +37,31 @@ func DescribeFrame(b []byte) string {
 		parts = append(parts[:shownMessages], fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(parts, "; ")
+}
+
+// Votes returns the messages of elections in a frame.
+func (Narrator) Votes(frame []byte) (votes []story.Vote) {
+	f, err := wire.Decode(frame)
+	if err != nil {
+		return nil
+	}
+	for i := range f.Messages {
+		r := f.Messages[i].Raft
+		v := story.Vote{Group: uint64(f.Messages[i].Group), Term: r.GetTerm()}
+		v.Pre = r.GetType() == raftpb.MsgPreVote || r.GetType() == raftpb.MsgPreVoteResp
+		switch r.GetType() {
+		case raftpb.MsgPreVote, raftpb.MsgVote:
+			v.Last = r.GetIndex()
+			v.LastTerm = r.GetLogTerm()
+		case raftpb.MsgPreVoteResp, raftpb.MsgVoteResp:
+			v.Answer = true
+			v.Refused = r.GetReject()
+		default:
+			continue
+		}
+		votes = append(votes, v)
+	}
+	return votes
 }
 
 // isHeartbeat reports whether a message is a leader's heartbeat, a list of them, or the answer to either.

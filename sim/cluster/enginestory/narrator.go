@@ -39,15 +39,26 @@ func (Narrator) Promise(s *story.Story, v *checker.Violation) string {
 	return cmp.Or(meaningOf(v.Oracle), nodeStory{s}.named(v)) + " (" + v.Oracle + ")"
 }
 
-// Explain prints the violation, the point of no return, and the events that led there.
-func (Narrator) Explain(b *strings.Builder, of *story.Explanation) {
+// OfUser reports whether a violation is about a user's replicated type or its test.
+func (Narrator) OfUser(v *checker.Violation) bool {
+	_, is := ofPrograms[v.Oracle]
+	return is
+}
+
+// Explain prints the violation, the point of no return, the events that led there, and the outage if there is one.
+func (n Narrator) Explain(b *strings.Builder, of *story.Explanation) {
 	x := explanation{of, nodeStory{of.Story}}
 	x.violation(b)
 	story.WritePivot(b, of)
-	last := x.Story.subject(&x.Violation).to
-	if _, ofTest := ofPrograms[x.Violation.Oracle]; x.Pivot == nil || !x.Pivot.Always || !ofTest { // otherwise, no fault matters
+	u := x.Story.subject(&x.Violation)
+	last := u.to
+	if x.Pivot == nil || !x.Pivot.Always || !n.OfUser(&x.Violation) { // otherwise, no fault matters
 		last = x.events(b)
 	}
+	if o := x.Story.outageOf(&x.Violation, u); o != nil {
+		o.write(b, x.Lines == 0)
+		u.group = o.group
+	}
 	x.requests(b)
-	x.replicas(b, last)
+	x.replicas(b, u, last)
 }

@@ -2,6 +2,7 @@ package enginestory
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/lockstep-log/lockstep/checker"
@@ -13,6 +14,22 @@ import (
 // slice returns the events that led to a violation: see story.Story.Slice.
 func (s nodeStory) slice(v *checker.Violation, most int) (lines []story.Line, omitted int) {
 	u := s.subject(v)
+	o := s.outageOf(v, u)
+	if o == nil {
+		return s.heaviest(s.weights(u), most)
+	}
+	weights := o.weights()
+	if most == 0 {
+		return s.tell(weights), 0
+	}
+	all := len(s.tell(weights))
+	maps.DeleteFunc(weights, func(_, weight int) bool { return weight == minorInOutage })
+	lines, _ = s.heaviest(weights, most)
+	return lines, all - len(lines)
+}
+
+// weights returns how much each event matters for a violation that is not about an outage.
+func (s nodeStory) weights(u *subject) map[int]int {
 	w := weigher{s: s, u: u, st: story.NewTracker(s.Story), reached: map[replicaKey]map[checker.EventKind]bool{}, last: map[replicaKey]map[checker.EventKind]int{}, states: map[checker.EventKind]hardState{}}
 	weights := map[int]int{}
 	for i := range s.Events[:u.to+1] {
@@ -37,6 +54,11 @@ func (s nodeStory) slice(v *checker.Violation, most int) (lines []story.Line, om
 			delete(weights, i) // the process has only formatted the disk
 		}
 	}
+	return weights
+}
+
+// heaviest describes the events with the highest weights in at most `most` lines, or in all if that is 0.
+func (s nodeStory) heaviest(weights map[int]int, most int) (lines []story.Line, omitted int) {
 	lines = s.tell(weights)
 	if most == 0 || len(lines) <= most {
 		return lines, 0

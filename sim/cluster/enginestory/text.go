@@ -68,13 +68,7 @@ func (s nodeStory) follower(v *checker.Violation) string {
 			leader = r
 		}
 	}
-	heard := int64(0)
-	for i := range s.Messages {
-		m := &s.Messages[i]
-		if m.From == netmodel.Addr(v.Node) && m.To == netmodel.Addr(leader.Node) && m.ArriveNs <= v.AtNs {
-			heard = max(heard, m.ArriveNs)
-		}
-	}
+	heard := s.lastHeard(v.Node, leader.Node, v.AtNs)
 	since := int64(0) // when the log of the follower last grew
 	for i := range s.Events {
 		if e := &s.Events[i]; e.AtNs <= v.AtNs && e.Kind == story.OfNode && e.Engine.Kind == checker.EventEntry && e.Engine.Group == v.Group && e.Engine.Node == v.Node {
@@ -83,6 +77,17 @@ func (s nodeStory) follower(v *checker.Violation) string {
 	}
 	return fmt.Sprintf("  because   node %d has stored nothing since %s, when it had entries up to %d; node %d has entries up to %d, and still hears from node %d, last at %s\n",
 		v.Node, story.Moment(since), follower.Last, leader.Node, leader.Last, v.Node, story.Moment(heard))
+}
+
+// lastHeard returns the last time up to atNs at which a message of one node has reached another, or 0.
+func (s nodeStory) lastHeard(from, to uint64, atNs int64) (heard int64) {
+	for i := range s.Messages {
+		m := &s.Messages[i]
+		if m.From == netmodel.Addr(from) && m.To == netmodel.Addr(to) && arrival(m) <= atNs {
+			heard = max(heard, arrival(m))
+		}
+	}
+	return heard
 }
 
 // events prints the events that explain the violation, with a column for each node. It returns the
@@ -115,7 +120,7 @@ func (x explanation) events(b *strings.Builder) int {
 
 // replicas prints the state that the replicas had after an event. It omits groups that the
 // violation is not about.
-func (x explanation) replicas(b *strings.Builder, event int) {
+func (x explanation) replicas(b *strings.Builder, u *subject, event int) {
 	s := x.Story
 	if event < 0 || event >= len(s.Events) {
 		return
@@ -124,7 +129,6 @@ func (x explanation) replicas(b *strings.Builder, event int) {
 	if len(states) == 0 {
 		return // there is nothing to print: the history of a live cluster usually has no events of nodes
 	}
-	u := s.subject(&x.Violation)
 	group := u.group
 	at := s.Events[event].AtNs
 	fmt.Fprintf(b, "Replicas%s at %s\n", s.partition(group), story.Moment(at))

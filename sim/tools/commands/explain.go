@@ -25,6 +25,7 @@ type explainFlags struct {
 	message  string
 	all      bool
 	pivot    bool
+	runs     int // of the search for the point of no return
 	pictures pictureFlags
 }
 
@@ -38,7 +39,8 @@ func newExplain(r *sweep.Registry) *cobra.Command {
 			"The run is made again, from a seed, from a schedule, from a trace that sim run --trace\n" +
 			"wrote, or from a folder that a sweep left behind.\n\n" +
 			"The point of no return is the earliest moment after which the run fails even if all\n" +
-			"faults end. It is found by running the schedule up to 40 more times.\n\n" +
+			"faults end. It is found by running the schedule up to 40 more times, or less often if\n" +
+			"runs are long. For Lockstep's nodes it is printed last, so the rest need not wait for it.\n\n" +
 			"A short schedule gives a short explanation: use sim shrink first.",
 		Example: "  sim explain --seed 1 --scenario suspended-leader-leases\n" +
 			"  sim explain out/artefacts/mixed-3\n" +
@@ -54,6 +56,8 @@ func newExplain(r *sweep.Registry) *cobra.Command {
 	flags.StringVar(&f.message, "message", "", "explain the first violation whose message contains this `TEXT`")
 	flags.BoolVar(&f.all, "all", false, "show all events that can matter, not only the most important ones")
 	flags.BoolVar(&f.pivot, "pivot", true, "search for the point of no return")
+	flags.IntVar(&f.runs, "pivot-runs", 0,
+		"narrow down the point of no return for `N` runs, however long they take (default up to 40)")
 	f.pictures.flags(flags)
 	return c
 }
@@ -65,6 +69,9 @@ func (f *explainFlags) run(c *cobra.Command, r *sweep.Registry, args []string) e
 	}
 	if err := Distinct("the run", source, "--html", f.pictures.html, "--perfetto", f.pictures.perfetto); err != nil {
 		return err
+	}
+	if f.runs < 0 {
+		return BadInputf("--pivot-runs must not be negative")
 	}
 	s, err := f.read(c, r, args)
 	if err != nil {
@@ -95,21 +102,43 @@ func (f *explainFlags) run(c *cobra.Command, r *sweep.Registry, args []string) e
 	if f.all {
 		x.Lines = 0
 	}
-	if f.pivot {
-		x.Pivot = r.Pivot(c.Context(), s, told, v)
-	}
-	if c.Context().Err() != nil {
-		return ExitWith(sweep.ExitInterrupted)
+	if err := f.print(c, r, s, x); err != nil {
+		return err
 	}
 	var text strings.Builder
 	_ = x.Write(&text) // writing to memory cannot fail
-	if _, err := io.WriteString(c.OutOrStdout(), text.String()); err != nil {
-		return err
-	}
 	if err := f.pictures.write(told, text.String()); err != nil || out.Passed {
 		return err
 	}
 	return ExitWith(sweep.ExitViolated)
+}
+
+// print searches for the point of no return, and prints the explanation. The story of the engine's nodes is printed
+// before the search begins. What is told of a user's code depends on the result, so it waits for the search.
+func (f *explainFlags) print(c *cobra.Command, r *sweep.Registry, s schedule.Schedule, x *story.Explanation) error {
+	var b strings.Builder
+	storyFirst := !x.Story.OfUser(&x.Violation)
+	if storyFirst {
+		x.WriteStory(&b)
+		if _, err := io.WriteString(c.OutOrStdout(), b.String()); err != nil {
+			return err
+		}
+		b.Reset()
+	}
+	if f.pivot {
+		x.Pivot = r.Pivot(c.Context(), s, x.Story, x.Violation, f.runs)
+	}
+	if c.Context().Err() != nil {
+		return ExitWith(sweep.ExitInterrupted)
+	}
+	if storyFirst {
+		story.WritePivot(&b, x)
+	} else {
+		x.WriteStory(&b)
+	}
+	x.WriteCommands(&b)
+	_, err := io.WriteString(c.OutOrStdout(), b.String())
+	return err
 }
 
 // watchTwice makes a run and repeats it. The text `differs` is the first difference between the two. It is

@@ -18,6 +18,12 @@ func (s *Story) OfPrograms() bool { return len(s.Names.Machines)+len(s.Names.Cli
 // programs is the Narrator for every guest other than the engine's nodes. It needs only what the machines show of a guest.
 type programs struct{}
 
+// OfUser is true for all violations of programs.
+func (programs) OfUser(*checker.Violation) bool { return true }
+
+// Votes returns nothing, because the frames of programs are not understood.
+func (programs) Votes([]byte) []Vote { return nil }
+
 // Link makes each request the cause of its answer. Only the author of a guest knows other causes.
 func (programs) Link(s *Story) {
 	sent := map[*runs.Attempt]int32{}

@@ -28,6 +28,8 @@ type Recorder struct {
 	losses   []loss
 	refused  []DiskOp
 	frames   map[uint64]string // description of each frame, by the digest of the frame
+	votes    map[uint64][]Vote // likewise, for the frames that have any
+	queued   map[sent]int64    // since when a message has been waiting for bandwidth
 	underWay map[sent]int      // for each sender, receiver and content: index of the newest message
 }
 
@@ -35,6 +37,8 @@ type Recorder struct {
 // the run.
 func (r *Recorder) Observe(o runs.Options) runs.Options {
 	r.frames, r.underWay = map[uint64]string{}, map[sent]int{}
+	r.votes = map[uint64][]Vote{}
+	r.queued = map[sent]int64{}
 	sink, onEvent := o.Sink, o.OnEvent
 	o.Sink = func(e sim.Event) {
 		if sink != nil {
@@ -54,6 +58,7 @@ func (r *Recorder) Observe(o runs.Options) runs.Options {
 		sum := sim.Sum(frame)
 		if _, known := r.frames[sum]; !known && r.Frame != nil {
 			r.frames[sum] = r.Frame(frame)
+			r.noteVotes(sum, frame)
 		}
 	}
 	o.Observer.Disk = func(atNs int64, node uint64, s diskmodel.Step) {
@@ -83,6 +88,15 @@ func (r *Recorder) Observe(o runs.Options) runs.Options {
 	return o
 }
 
+func (r *Recorder) noteVotes(sum uint64, frame []byte) {
+	if r.Narrator == nil {
+		return
+	}
+	if votes := r.Narrator.Votes(frame); votes != nil {
+		r.votes[sum] = votes
+	}
+}
+
 func (r *Recorder) event(e checker.Event) {
 	e.Set, e.Voters, e.Outgoing, e.Learners = slices.Clone(e.Set), slices.Clone(e.Voters), slices.Clone(e.Outgoing), slices.Clone(e.Learners)
 	r.events = append(r.events, Event{AtNs: e.AtNs, Kind: OfNode, Engine: e})
@@ -99,15 +113,22 @@ func (r *Recorder) message(e sim.Event) {
 	id := sent{netmodel.Addr(e.A), netmodel.Addr(e.B), e.Sum}
 	switch fate {
 	case netmodel.Queued: // the message waits for bandwidth; its fate is recorded when it departs
+		r.queued[id] = e.At
 		return
 	case netmodel.WasReset, netmodel.Held, netmodel.Abandoned: // the message was recorded when it was sent
 		if at, known := r.underWay[id]; known && r.messages[at].ArriveNs >= e.At {
 			r.messages[at].Fate, r.messages[at].ArriveNs, r.messages[at].harmedNs = fate, 0, e.At
+			if fate == netmodel.Held {
+				r.messages[at].HeldNs = e.At + delay
+			}
 			return
 		}
 	default:
 	}
 	m := Message{SentNs: e.At, From: id.from, To: id.to, Fate: fate, Bytes: e.Bytes, Text: r.frames[e.Sum]}
+	m.Votes = r.votes[e.Sum]
+	m.QueuedNs = r.queued[id]
+	delete(r.queued, id)
 	if fate.Delivers() {
 		m.ArriveNs = e.At + delay
 	}

@@ -124,6 +124,7 @@ func (st *Tracker) Follow(e *checker.Event) {
 	case checker.EventWritten:
 		r.Starts = !r.Up
 		switch {
+		case e.First == 0 && e.Term < r.Term: // a slow disk has written the vote of an earlier term
 		case e.First == 0:
 			r.Vote = st.NodeOf(e.Vote)
 		case r.Alone:

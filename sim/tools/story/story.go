@@ -116,8 +116,20 @@ type Message struct {
 	Fate     netmodel.Fate
 	Bytes    int
 	Text     string // description of the content; empty if a client sent or receives the message
+	Votes    []Vote // the messages of elections in a frame
+	QueuedNs int64  // when the message began to wait for bandwidth, which it got at SentNs; 0 if it did not wait
+	HeldNs   int64  // until when a clogged link was to hold the message back; 0 if none did
 
 	harmedNs int64 // when the message met its fate, if it was under way by then
+}
+
+// Vote is a request for a vote or a pre-vote, or the answer to one.
+type Vote struct {
+	Group, Term    uint64
+	Pre            bool
+	Answer         bool
+	Refused        bool
+	Last, LastTerm uint64 // in a request, the last entry of the asker's log and its term
 }
 
 // DiskOp is a write, a sync, or another operation that changes a disk. The process requested it at

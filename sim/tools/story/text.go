@@ -12,6 +12,9 @@ import (
 	"github.com/lockstep-log/lockstep/netmodel"
 )
 
+// PivotRuns is the number of runs that is usually enough to find a point of no return.
+const PivotRuns = 40
+
 // Pivot is the point of no return. If all faults had ended before it, the run would not have
 // failed.
 type Pivot struct {
@@ -40,14 +43,20 @@ type Explanation struct {
 // Write prints the explanation as text.
 func (x *Explanation) Write(w io.Writer) error {
 	var b strings.Builder
-	b.WriteString(OpeningOf(x.Story, &x.Violation).String())
-	x.Story.narrator().Explain(&b, x)
-	x.commands(&b)
+	x.WriteStory(&b)
+	x.WriteCommands(&b)
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-func (x *Explanation) commands(b *strings.Builder) {
+// WriteStory prints all of the explanation except for its commands.
+func (x *Explanation) WriteStory(b *strings.Builder) {
+	b.WriteString(OpeningOf(x.Story, &x.Violation).String())
+	x.Story.narrator().Explain(b, x)
+}
+
+// WriteCommands prints the commands that repeat the failure.
+func (x *Explanation) WriteCommands(b *strings.Builder) {
 	if len(x.Commands) > 0 {
 		b.WriteString("Reproduce\n")
 		for _, c := range x.Commands {
@@ -71,7 +80,10 @@ func WritePivot(b *strings.Builder, x *Explanation) {
 		fmt.Fprintf(b, "Point of no return: not found. Whenever the search ended all faults, this %s did not happen.\n\n", what)
 	case p.Wide:
 		fmt.Fprintf(b, "Point of no return: between %s and %s\n", Moment(p.SafeNs), Moment(p.LostNs))
-		fmt.Fprintf(b, "  If all faults end before, this %s does not happen. If they end after it, it happens all the same.\n\n", what)
+		fmt.Fprintf(b, "  If all faults end before, this %s does not happen. "+
+			"If they end after it, it happens all the same.\n", what)
+		fmt.Fprintf(b, "  The search stopped after %s, and tried no moment in between. "+
+			"To search longer, add --pivot-runs %d.\n\n", Count(p.Runs, "run"), max(2*p.Runs, PivotRuns))
 	default:
 		fmt.Fprintf(b, "Point of no return: %s%s\n", Moment(p.LostNs), x.Story.during(p.SafeNs, p.LostNs))
 		fmt.Fprintf(b, "  If all faults end earlier, this %s does not happen. If they end then or later, it happens all the same.\n\n", what)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep-log/lockstep/checker"
+	"github.com/lockstep-log/lockstep/sim"
 	"github.com/lockstep-log/lockstep/sim/schedule"
 	"github.com/lockstep-log/lockstep/sim/tools/story"
 )
@@ -13,11 +14,13 @@ import (
 const (
 	pivotPrecision = int64(time.Microsecond)
 	alonePrecision = int64(10 * time.Millisecond) // if each run needs processes of its own, which takes longer
-	pivotRuns      = 40                           // maximum number of runs that one search for a point of no return makes
-	// pivotEvents is the maximum number of events in all runs of one search together. A search with
-	// this many events takes about ten seconds. The limit is not a time, because the result must
-	// not depend on the speed of the machine.
+	// By default, a search stops narrowing once its runs together have had this many events. The limit is not a time,
+	// because the result must not depend on the speed of the machine.
 	pivotEvents = 4_000_000
+	// The engine's nodes have a lower limit, which takes some seconds. Large records are slow to copy and check, so
+	// each bytesOfEvent bytes that the nodes send or store count as a further event.
+	nodesPivotEvents = 1_500_000
+	bytesOfEvent     = 1024
 )
 
 // Pivot searches for the point of no return of a failed run. If all faults end at that moment or
@@ -28,7 +31,12 @@ const (
 // Pivot then narrows this interval. It assumes that a run which fails also fails if its faults last
 // longer. This is not always true, so there may be an earlier point of no return. If one of the
 // repeated runs hangs, the search cannot continue, and the result is nil.
-func (r *Registry) Pivot(ctx context.Context, s schedule.Schedule, st *story.Story, v checker.Violation) (found *story.Pivot) {
+//
+// The search stops narrowing after `runs` runs. If that is 0, it does so after story.PivotRuns, or earlier if
+// runs are long.
+func (r *Registry) Pivot(
+	ctx context.Context, s schedule.Schedule, st *story.Story, v checker.Violation, runs int,
+) (found *story.Pivot) {
 	defer func() {
 		if blocked.Load() {
 			found = nil
@@ -42,6 +50,14 @@ func (r *Registry) Pivot(ctx context.Context, s schedule.Schedule, st *story.Sto
 		p.Runs++
 		options := r.Options
 		options.LiftNs, options.WithoutPorcupine = liftNs, true
+		if !st.OfUser(&v) {
+			options.Sink = func(e sim.Event) {
+				events += uint64(e.Bytes / bytesOfEvent)
+				if r.Options.Sink != nil {
+					r.Options.Sink(e)
+				}
+			}
+		}
 		_, out, err := r.guarded(s, options)
 		if err == nil {
 			events += out.Events
@@ -51,7 +67,7 @@ func (r *Registry) Pivot(ctx context.Context, s schedule.Schedule, st *story.Sto
 		}
 		return err == nil && (out.Found(v.Oracle) || slices.ContainsFunc(out.Expected, func(e Violation) bool { return e.Oracle == v.Oracle }))
 	}
-	more := func() bool { return p.Runs < pivotRuns && events < pivotEvents && ctx.Err() == nil }
+	more := func() bool { return mayRunAgain(st.OfUser(&v), p.Runs, runs, events) && ctx.Err() == nil }
 	safe := max(st.LoadedNs, 1)
 	if fails(safe) {
 		p.Always = true
@@ -89,6 +105,17 @@ func (r *Registry) Pivot(ctx context.Context, s schedule.Schedule, st *story.Sto
 	}
 	p.SafeNs, p.LostNs, p.Wide = safe, lost, lost-safe > precision
 	return p
+}
+
+// mayRunAgain reports whether a search that has made some runs with so many events is within its limit: see Pivot.
+func mayRunAgain(ofUser bool, made, limit int, events uint64) bool {
+	switch {
+	case limit > 0:
+		return made < limit
+	case ofUser:
+		return made < story.PivotRuns && events < pivotEvents
+	}
+	return made < story.PivotRuns && events < nodesPivotEvents
 }
 
 // faultMoments returns the times at which faults began, in order. It omits times up to `from`.
