@@ -11,4 +11,9 @@
 //     outage_answers.go says what each answer waited for, and outage_text.go prints them.
 //   - text.go, named.go, requests.go: the text of sim explain.
 //   - history.go: the story of a recorded history, for example of a live cluster.
+//
+// # Known gaps
+//
+// The explanation of an outage counts a message as delivered if its link is cut while it is under way. If a clogged
+// link opens earlier than planned, it may give too long a wait for that link.
 package enginestory

@@ -43,7 +43,7 @@ var durationInText = regexp.MustCompile(`\b(\d+h)?(\d+m)?\d+(\.\d+)?m?s\b`)
 // it names no group, outageOf takes the one that has been holding elections for the longest time.
 func (s nodeStory) outageOf(v *checker.Violation, u *subject) *outage {
 	waited, err := time.ParseDuration(durationInText.FindString(firstLine(v.Message)))
-	if err != nil || u.event >= 0 || len(v.Ops()) > 0 || len(s.Messages) == 0 {
+	if err != nil || u.event >= 0 || len(v.Ops()) > 0 || len(s.Messages) == 0 || (Narrator{}).OfUser(v) {
 		return nil
 	}
 	toNs := v.AtNs

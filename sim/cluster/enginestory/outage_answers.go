@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -163,9 +164,11 @@ func (o *outage) silence(x *exchange) string {
 // waitsOn divides a time that has passed on a node among the things for which the node was waiting.
 func (o *outage) waitsOn(node uint64, fromNs, toNs int64) []wait {
 	var syncs, all [][2]int64
-	for i := range o.s.DiskOps {
-		op := &o.s.DiskOps[i]
-		if op.Node != node || op.AtNs <= fromNs || op.RequestedNs >= toNs || !strings.Contains(op.File, "journal") {
+	ops := o.s.DiskOps // in the order of their ends
+	ops = ops[sort.Search(len(ops), func(i int) bool { return ops[i].AtNs > fromNs }):]
+	for i := range ops {
+		op := &ops[i]
+		if op.Node != node || op.RequestedNs >= toNs || !strings.Contains(op.File, "journal") {
 			continue
 		}
 		all = append(all, [2]int64{op.RequestedNs, op.AtNs})

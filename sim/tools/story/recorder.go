@@ -116,8 +116,9 @@ func (r *Recorder) message(e sim.Event) {
 		r.queued[id] = e.At
 		return
 	case netmodel.WasReset, netmodel.Held, netmodel.Abandoned: // the message was recorded when it was sent
-		if at, known := r.underWay[id]; known && r.messages[at].ArriveNs >= e.At {
+		if at, known := r.underWay[id]; known && max(r.messages[at].ArriveNs, r.messages[at].HeldNs) >= e.At {
 			r.messages[at].Fate, r.messages[at].ArriveNs, r.messages[at].harmedNs = fate, 0, e.At
+			r.messages[at].HeldNs = 0
 			if fate == netmodel.Held {
 				r.messages[at].HeldNs = e.At + delay
 			}
