@@ -49,7 +49,9 @@ func TestSeedsFindBugsOfShortPhases(t *testing.T) {
 		// One seed in eight has long delays, at 3% of the places on average, and half of these are long enough. So one
 		// seed in 550 finds this bug. Which ones depends on the name of the place, and so on the path of its file.
 		{
-			"a goroutine that is held for seconds", "lease", []string{schedule.SlowPlaces}, 0, 5000,
+			"a goroutine that is held for seconds", "lease",
+			[]string{schedule.SlowPlaces},
+			0, 5000,
 			"it writes without a lease",
 		},
 		{"rot in the one manifest", "manifest", append(schedule.UsualKinds(), schedule.Rot), time.Second, 30, "a wrong manifest"},

@@ -59,21 +59,33 @@ func TestThePhasesOfASuite(t *testing.T) {
 		{tests, "sleep 9999", sweep.ExitBadInput, "does not end without faults"},
 		{tests + ", always: b", "pass a", sweep.ExitBadInput, `no test "b" has passed`},
 
-		{tests + ", always: a", "pass a; ((t != 2)) || fail b", sweep.ExitPassed,
-			`1 time   c fails the test "t.py::b"`},
+		{
+			tests + ", always: a", "pass a; ((t != 2)) || fail b", sweep.ExitPassed,
+			`1 time   c fails the test "t.py::b"`,
+		},
 		{tests + ", always: [a]", "pass a; ((t != 2)) || fail a", sweep.ExitViolated, `"t.py::a" during the faults`},
-		{tests + ", always: a", "((t != 2)) || sleep 9999 || exit; junit", sweep.ExitViolated,
-			"does not end during the faults"},
+		{
+			tests + ", always: a", "((t != 2)) || sleep 9999 || exit; junit", sweep.ExitViolated,
+			"does not end during the faults",
+		},
 		{tests + ", always: a", "((t != 2)) && junit", sweep.ExitViolated, "exits with code 1 during the faults"},
-		{tests, "junit; ((t < 2)) || { echo '<testsuite><testcase/></testsuite>' > /r.xml; sleep 9999; }",
-			sweep.ExitViolated, `does not finish the test "a"`},
-		{tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", sweep.ExitViolated,
-			"These have not passed: a."},
-		{tests, "echo Error: no; for i in {1..20}; do echo 'at f (a.js:1:1)'; done; false", sweep.ExitBadInput,
-			"without faults: Error: no"},
+		{
+			tests, "junit; ((t < 2)) || { echo '<testsuite><testcase/></testsuite>' > /r.xml; sleep 9999; }",
+			sweep.ExitViolated, `does not finish the test "a"`,
+		},
+		{
+			tests, "junit; ((t < 2)) || { echo '<testsuite/>' > /r.xml; sleep 9999; }", sweep.ExitViolated,
+			"These have not passed: a.",
+		},
+		{
+			tests, "echo Error: no; for i in {1..20}; do echo 'at f (a.js:1:1)'; done; false", sweep.ExitBadInput,
+			"without faults: Error: no",
+		},
 		{tests, `((t < 2)) && echo '# pass 1' || echo '# skipped 1'`, sweep.ExitViolated, "runs no test"},
-		{tests + ", always: a", "((t != 2)) || { echo -n t.py::b; sleep 9999; exit; }; junit", sweep.ExitPassed,
-			`does not finish the test "t.py::b"`},
+		{
+			tests + ", always: a", "((t != 2)) || { echo -n t.py::b; sleep 9999; exit; }; junit", sweep.ExitPassed,
+			`does not finish the test "t.py::b"`,
+		},
 		{tests + ", always: '*'", "((t != 2))", sweep.ExitViolated, "exits with code 1 during the faults"},
 		{tests, "((t != 2)) || { sleep 3; fail a; }", sweep.ExitPassed, "PASS"},
 		{tests, "((t != 2)) || { trap '' INT; sleep 9999; }", sweep.ExitPassed, "c does not end"},
@@ -84,8 +96,10 @@ func TestThePhasesOfASuite(t *testing.T) {
 		{tests, "((t < 2)) || sleep $((40 - t))", sweep.ExitViolated, "passes too late"},
 		{tests, "((t < 4)) || rm /turn || { : > /turn; fail a; }", sweep.ExitViolated, `"t.py::a" after the faults`},
 		{tests, "sleep 100", sweep.ExitNothingProven, "raise duration"},
-		{tests, "((t < 2)) || { echo -n t.py::a; sleep 9999; }", sweep.ExitViolated,
-			`does not finish the test "t.py::a"`},
+		{
+			tests, "((t < 2)) || { echo -n t.py::a; sleep 9999; }", sweep.ExitViolated,
+			`does not finish the test "t.py::a"`,
+		},
 		{tests, "junit; ((t < 2)) || junit '<skipped/>'", sweep.ExitViolated, `skips the test "a"`},
 		{tests, "((t > 1)) || junit", sweep.ExitViolated, "runs fewer tests"},
 

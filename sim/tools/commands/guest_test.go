@@ -113,8 +113,10 @@ func TestToolsWorkForAnyGuest(t *testing.T) {
 	run(sweep.ExitPassed, append(fourSeeds, "--shard", "1/2", "--report", in("odd.json")), "PASS")
 	run(sweep.ExitViolated, append(fourSeeds, "--shard", "0/2", "--report", in("even.json")),
 		"1 cause of 2 failed runs", "got 1 after")
-	run(sweep.ExitViolated, []string{"merge", in("odd.json"), in("even.json"), "--markdown", in("sweep.md"),
-		"--artefacts", dir},
+	run(sweep.ExitViolated, []string{
+		"merge", in("odd.json"), in("even.json"), "--markdown", in("sweep.md"),
+		"--artefacts", dir,
+	},
 		"failed=2 of 4", "Probes: 1 reached, 0 rare, 1 never", "the number wraps")
 	run(sweep.ExitViolated, []string{"run", "--scenario", "crashes", "--seed", "2"}, "node 1, node 2, node 3",
 		"--seed 2 --scenario crashes")
@@ -122,8 +124,10 @@ func TestToolsWorkForAnyGuest(t *testing.T) {
 	run(sweep.ExitViolated, []string{"replay", in("crashes-2")}, "all equal")
 	run(sweep.ExitPassed, []string{"shrink", in("crashes-2/schedule.json"), "--workers", "1", "-o", in("small.json")},
 		"faults=3->1")
-	run(sweep.ExitViolated, []string{"explain", in("small.json"), "--oracle", "counts-up", "--html", in("page.html"),
-		"--perfetto", in("trace.json")},
+	run(sweep.ExitViolated, []string{
+		"explain", in("small.json"), "--oracle", "counts-up", "--html", in("page.html"),
+		"--perfetto", in("trace.json"),
+	},
 		"got 1 after 1", "Point of no return: 1.00", "crash of [1]", "node 1 restarts", "client 0 gets an answer from node 1: 1")
 	run(sweep.ExitPassed, []string{"list"}, "counter/overflow")
 	for name, want := range map[string]string{"sweep.md": "2 of 4 runs failed", "trace.json": "client 0"} {

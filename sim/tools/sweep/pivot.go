@@ -14,11 +14,11 @@ import (
 const (
 	pivotPrecision = int64(time.Microsecond)
 	alonePrecision = int64(10 * time.Millisecond) // if each run needs processes of its own, which takes longer
-	// By default, a search stops narrowing once its runs together have had this many events. The limit is not a time,
+	// pivotEvents is how many events the runs of a search may have together by default. The limit is not a time,
 	// because the result must not depend on the speed of the machine.
 	pivotEvents = 4_000_000
-	// The engine's nodes have a lower limit, which takes some seconds. Large records are slow to copy and check, so
-	// each bytesOfEvent bytes that the nodes send or store count as a further event.
+	// nodesPivotEvents is the lower limit for the engine's nodes, which takes some seconds. Large records are slow to
+	// copy and check, so each bytesOfEvent bytes that the nodes send or store count as a further event.
 	nodesPivotEvents = 1_500_000
 	bytesOfEvent     = 1024
 )
